@@ -29,6 +29,9 @@ import (
 // Avro are read as columns, by their own packages.
 var All = []model.Format{model.FormatCSV, model.FormatNDJSON, model.FormatArrow}
 
+// IsText reports whether a format is CSV or NDJSON.
+func IsText(f model.Format) bool { return f == model.FormatCSV || f == model.FormatNDJSON }
+
 // Of returns the format of a file by its name: events.csv.gz is CSV.
 func Of(name string) (model.Format, bool) {
 	f, ok := model.Endings[ending(name)]

@@ -26,6 +26,8 @@ type Input struct {
 	DialectOf map[string]int
 	// Lane has the columns that all files are read with. It is nil for Avro files, each of which has its own.
 	Lane *arrowlane.Schema
+	// Printed states that the task which reads the rows writes them as text, in their order.
+	Printed bool
 }
 
 // OptionsOf returns the options for a file of the dialect with a number, from 1; 0 is none.
@@ -77,6 +79,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	}
 	in := &Input{Format: conf.InputFormat, Options: formats.TextOptions(conf.Text), Dialects: conf.Dialects}
 	in.Options.JoinByName, in.Options.Renames = conf.MissingNull, conf.Renames
+	in.Printed = formats.IsText(conf.Format) && conf.Execution == model.ExecutionFused && len(conf.SortBy) == 0
 	in.Options.OnBad = conf.OnBadRecord
 	in.Options.Inferred = conf.Inferred
 	in.Options.NDJSON.ToJSON = conf.Format == model.FormatNDJSON

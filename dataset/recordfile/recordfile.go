@@ -130,6 +130,9 @@ func (f *File) Follow(r record.Range) {
 
 // Reader reads the rows of a range of a file, batch after batch.
 type Reader struct {
+	// Uncoded is that of record.Columns. It may be set before the first batch.
+	Uncoded bool
+
 	file   *File
 	leaves *schema.Schema
 	source source
@@ -272,10 +275,11 @@ func (r *Reader) shred(to []*vector.Vector) (more bool, err error) {
 func (r *Reader) next(to []*vector.Vector) (more bool, err error) {
 	if direct, ok := r.rd.(record.ColumnReader); ok {
 		more, supported := direct.NextColumns(record.Columns{
-			Leaves: to,
-			Fields: r.fields,
-			Rows:   func(rec arrow.RecordBatch) error { return r.lane.Shred(rec, to, r.unread) },
-			Column: func(rec arrow.RecordBatch, field int) error { return r.lane.ShredField(rec, field, to) },
+			Leaves:  to,
+			Fields:  r.fields,
+			Uncoded: r.Uncoded,
+			Rows:    func(rec arrow.RecordBatch) error { return r.lane.Shred(rec, to, r.unread) },
+			Column:  func(rec arrow.RecordBatch, field int) error { return r.lane.ShredField(rec, field, to) },
 		})
 		if supported {
 			return more, nil

@@ -4,7 +4,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
-	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textcolumn"
 )
@@ -24,21 +23,21 @@ func (s *settings) hasBlocks() bool {
 }
 
 // prepare returns false if the records cannot be read block by block.
-func (r *Reader) prepare(to []*vector.Vector) bool {
+func (r *Reader) prepare(to record.Columns) bool {
 	s := r.set
-	if len(to) != len(r.columns) || !s.hasBlocks() {
+	if len(to.Leaves) != len(r.columns) || !s.hasBlocks() {
 		return false
 	}
 	d := &direct{}
 	for i := range r.columns {
 		c := &r.columns[i]
-		leaf := to[i].Leaf
+		leaf := to.Leaves[i].Leaf
 		if leaf.MaxRepetitionLevel() > 0 || leaf.MaxDefinitionLevel() > 1 {
 			return false
 		}
 		column := textcolumn.New(c.Type, leaf, &c.formats)
 		if column != nil {
-			column.Nullable = c.Nullable
+			column.Nullable, column.Uncoded = c.Nullable, to.Uncoded
 			column.Nulls = s.nulls
 			if !c.isText {
 				column.Missing = c.missing
@@ -54,7 +53,7 @@ func (r *Reader) prepare(to []*vector.Vector) bool {
 
 // NextColumns implements record.ColumnReader.
 func (r *Reader) NextColumns(to record.Columns) (more, supported bool) {
-	if r.direct == nil && !r.prepare(to.Leaves) {
+	if r.direct == nil && !r.prepare(to) {
 		return false, false
 	}
 	return r.Append(to, func(before, rows int) (int, int64, error) { return r.regular(to, before, rows) }), true

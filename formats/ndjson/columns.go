@@ -46,7 +46,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 		}
 		n.unparsed = (c == nil || n.copied) && !n.unread
 		if c != nil {
-			c.Nullable = n.Nullable
+			c.Nullable, c.Uncoded = n.Nullable, to.Uncoded
 		}
 		d.columns = append(d.columns, c)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{n.Field}, nil))
@@ -55,7 +55,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 	for i, c := range r.cells {
 		d.cellsOf[c.of] = i
 		column := textcolumn.New(arrow.BinaryTypes.String, to.Leaves[d.leaves[len(d.columns)]].Leaf, &c.formats)
-		column.Nullable = true
+		column.Nullable, column.Uncoded = true, to.Uncoded
 		d.columns = append(d.columns, column)
 	}
 	d.scan.maxNesting = r.maxNesting

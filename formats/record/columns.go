@@ -19,6 +19,8 @@ type Columns struct {
 	Leaves []*vector.Vector
 	// Fields are the fields of the schema to which the leaves belong.
 	Fields []int
+	// Uncoded states that dictionaries of texts would not save the time that they take.
+	Uncoded bool
 	// Rows appends the rows of a batch with the schema of the reader.
 	Rows func(batch arrow.RecordBatch) error
 	// Column appends the only column of a batch to the leaves of a field of the schema. It does not change their number of

@@ -41,7 +41,8 @@ func (e *Encoder) load(v *vector.Vector) error {
 	b := &e.batch
 	b.hold(v)
 	b.ascending = true
-	b.coded = !e.plain && e.encode(v)
+	givesUp := e.onlyRecodes && v.Values.Dict == nil && v.NumPresent() > 0
+	b.coded = !e.plain && !givesUp && e.encode(v)
 	if b.coded {
 		return nil
 	}

@@ -392,7 +392,7 @@ func (e *Encoder) fillCoded(p *Page, o *Open, level, code int, hasNaNs bool, cod
 	codes := e.s.codesAt(o, code, p.Levels-p.Nulls)
 	if len(codes) == 0 {
 		p.Min, p.Max = nil, nil
-	} else if p.Levels < o.levels {
+	} else if p.Levels < o.levels && e.order.Known() {
 		p.Min, p.Max = e.codedBounds(codes)
 	}
 	p.NaNs.Counted = e.order.Floating()

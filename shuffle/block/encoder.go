@@ -44,6 +44,8 @@ type Options struct {
 	// Delta writes 32- and 64-bit integers without a dictionary in DELTA_BINARY_PACKED. Readers before parquet-mr 1.8
 	// and Impala 4 do not support it.
 	Delta bool
+	// NoStatistics leaves out bounds and sketches, for pages that become no part of a Parquet file.
+	NoStatistics bool
 	// Buffers provide the memory of open and closed pages; nil means the heap.
 	Buffers *memory.Buffers
 }
@@ -76,6 +78,7 @@ type Encoder struct {
 	postpones bool            // see Postpone
 
 	uncompressed bool // see SetUncompressed
+	onlyRecodes  bool // see OnlyRecode
 
 	tuning                 tuning
 	sole                   soleState
@@ -137,9 +140,12 @@ func NewEncoder(leaf *schema.Column, o Options) *Encoder {
 		o.DictionaryBytes = DefaultDictionaryBytes
 	}
 	e := &Encoder{
-		leaf: leaf, o: o, width: vector.Width(leaf), order: page.OrderOf(leaf),
+		leaf: leaf, o: o, width: vector.Width(leaf),
 		maxDef: uint8(leaf.MaxDefinitionLevel()), maxRep: uint8(leaf.MaxRepetitionLevel()),
 		boolean: leaf.PhysicalType() == parquet.Types.Boolean,
+	}
+	if !o.NoStatistics { // values without an order have no bounds
+		e.order = page.OrderOf(leaf)
 	}
 	e.bitLevels = e.maxDef == 1 && e.maxRep == 0
 	e.SetPageBytes(o.PageBytes, o.LargeBytes)
@@ -162,6 +168,10 @@ func (e *Encoder) Expect(from, all int64, tight bool) {
 // SetUncompressed ends or resumes the compression of the chunks that have no page yet. It is for pages that stay in
 // memory until they are decoded again, so they get no sketches either.
 func (e *Encoder) SetUncompressed(on bool) { e.uncompressed = on }
+
+// OnlyRecode decides whether the encoder gives up its dictionary at the first batch that has none. A search for
+// repeated values takes longer than to copy and print them once.
+func (e *Encoder) OnlyRecode(on bool) { e.onlyRecodes = on }
 
 // Leaf returns the leaf that the encoder was made for.
 func (e *Encoder) Leaf() *schema.Column { return e.leaf }

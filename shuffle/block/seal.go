@@ -65,7 +65,7 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 	}
 	// Numbers take little time, and often have a repeated bound. Those of embeddings are too many, and all differ.
 	isAlwaysSketched := e.width > 0 && (e.maxRep == 0 || e.repeated >= minRepeats)
-	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && !e.uncompressed &&
+	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && !e.uncompressed && !e.o.NoStatistics &&
 		(isAlwaysSketched || isSketched(len(o.pages)))
 	if codec != page.None {
 		e.tune(&r, codec)

@@ -61,7 +61,7 @@ func (r Rows) Chunks(wholes []Whole) ([]Chunk, error) {
 // dictionary, and for codes and other values.
 func (e *Encoder) differentNumbers() int {
 	b := &e.batch
-	if b.coded || (e.width != 4 && e.width != 8) {
+	if b.coded || e.o.NoStatistics || (e.width != 4 && e.width != 8) {
 		return 0
 	}
 	var all page.Sketch
@@ -92,6 +92,8 @@ func (e *Encoder) whole(w Whole, different int) (c Chunk, err error) {
 	o.DictionaryBytes = min(o.DictionaryBytes, maxRevisedBytes)
 	o.PageBytes, o.LargeBytes = e.usualBytes, e.largeBytes
 	own := NewEncoder(e.leaf, o)
+	own.uncompressed = e.uncompressed
+	own.onlyRecodes = o.NoStatistics && !e.compresses()
 	own.Expect(0, int64(len(w.Rows)), false)
 	if e.batch.coded {
 		own.dict = e.dict.view()

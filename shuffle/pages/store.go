@@ -135,6 +135,8 @@ type Run struct {
 	Plentiful bool
 	// Uncompressed leaves the chunks uncompressed that begin from now on.
 	Uncompressed bool
+	// OnlyRecode gives no dictionary to values that arrive without one.
+	OnlyRecode bool
 	// Shared reports whether a partition is a shared one.
 	Shared func(id uint32) bool
 }
@@ -160,6 +162,7 @@ func (s *Store) Begin(r Run) error {
 	for _, l := range s.leaves {
 		l.enc.SetPageBytes(size, large)
 		l.enc.SetUncompressed(r.Uncompressed)
+		l.enc.OnlyRecode(r.OnlyRecode)
 		l.enc.Postpone(l.revises && r.Plentiful)
 		l.enc.Expect(s.rows, expected, !fits)
 		l.parts = slices.Grow(l.parts, len(r.Bytes)-len(l.parts))

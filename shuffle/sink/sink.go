@@ -156,6 +156,8 @@ type Piece struct {
 	// Left is how many rows of the partition are left, including those of the piece; 0 if unknown. It need not be
 	// exact. It is used to give the files of a partition similar sizes.
 	Left int64
+
+	ahead *advance // nil unless the piece is printed before its turn
 }
 
 func (p Piece) release() {

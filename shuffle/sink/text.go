@@ -11,7 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textrows"
 	"github.com/sluice-engine/sluice/internal/parallel"
-	"github.com/sluice-engine/sluice/model"
 )
 
 // The rows of a text file are printed and compressed in blocks. Where a block ends depends only on the rows, so the
@@ -22,6 +21,8 @@ const (
 	// blockMemory covers a block while it is printed, with its cells and its compressed form, and the block of the
 	// previous round that is written meanwhile.
 	blockMemory = 4 * blockBytes
+	// turnMemory is the most that a piece waits for: its window and one block.
+	turnMemory = 2*windowBytes + blockMemory
 	// blocksPerThread is the most blocks of a round. With fewer, threads wait longer for the last block.
 	blocksPerThread = 4
 	// defaultTextBytes is the default of Config.TextBytes.
@@ -36,14 +37,16 @@ type text struct {
 	// needs more than memoryBytes holds all of it.
 	memory      *semaphore.Weighted
 	memoryBytes int64
-	printers    sync.Pool // *textrows.Printer
-	batches     sync.Pool // *textrows.Batch
-	blocks      sync.Pool // *textBlock
+	// spare limits the part of memory for pieces that are printed in advance, so that those before them never wait for it.
+	spare    *semaphore.Weighted
+	printers sync.Pool // *textrows.Printer
+	batches  sync.Pool // *textrows.Batch
+	blocks   sync.Pool // *textBlock
 }
 
 // newText returns nil for a format that is not text.
 func newText(c *Config, r *records) (*text, error) {
-	if r.format != model.FormatCSV && r.format != model.FormatNDJSON {
+	if !formats.IsText(r.format) {
 		return nil, nil
 	}
 	layout, codec, err := formats.TextLayout(r.format, r.lane, r.options)
@@ -52,6 +55,7 @@ func newText(c *Config, r *records) (*text, error) {
 	}
 	t := &text{layout: layout, codec: codec, memoryBytes: cmp.Or(c.TextBytes, defaultTextBytes)}
 	t.memory = semaphore.NewWeighted(t.memoryBytes)
+	t.spare = semaphore.NewWeighted(max(t.memoryBytes-turnMemory, 0))
 	t.printers.New = func() any { return layout.NewPrinter() }
 	t.batches.New = func() any { return layout.NewBatch() }
 	t.blocks.New = func() any { return new(textBlock) }
@@ -83,26 +87,36 @@ type printing struct {
 	rows    int          // of the last block
 	passed  int64        // rows of the piece before the window
 	printed []*textBlock // wait to be written
+	ahead   *advance     // gets the blocks if it is not the turn of the piece
 }
 
 // appendText writes the rows of a piece.
 func (a *assembler) appendText(p Piece) error {
-	t := a.w.records.text
-	w := a.w.records.openWindow(a, p)
-	defer a.w.records.closeWindow(w)
-	batch := t.batches.Get().(*textrows.Batch) //nolint:errcheck // the pool holds nothing else
-	defer t.batches.Put(batch)
-	s := &printing{text: t, a: a, window: w, batch: batch, rows: firstBatchRows}
-	defer t.memory.Release(s.reserve(p))
-	defer s.abandon()
+	if p.ahead != nil && p.ahead.blocks != nil {
+		return (&printing{text: a.w.records.text, a: a, printed: p.ahead.blocks}).writePrinted(0)
+	}
+	s := a.newPrinting(p)
+	defer s.memory.Release(s.reserve(p))
+	defer s.close()
+	return s.printPiece()
+}
+
+func (a *assembler) newPrinting(p Piece) *printing {
+	r := a.w.records
+	batch := r.text.batches.Get().(*textrows.Batch) //nolint:errcheck // the pool holds nothing else
+	return &printing{text: r.text, a: a, window: r.openWindow(a, p), batch: batch, rows: firstBatchRows}
+}
+
+func (s *printing) printPiece() error {
+	p := s.window.piece
 	for s.passed < p.Rows {
-		err := a.crew.Each(1+len(p.Chunks), func(i int) error {
+		err := s.a.crew.Each(1+len(p.Chunks), func(i int) error {
 			if i == 0 {
 				return s.writePrinted(s.width)
 			}
-			v, err := w.next(i - 1)
+			v, err := s.window.next(i - 1)
 			if err == nil {
-				batch.Set(i-1, v, p.Chunks[i-1].Levels)
+				s.batch.Set(i-1, v, p.Chunks[i-1].Levels)
 			}
 			return err
 		})
@@ -116,11 +130,13 @@ func (a *assembler) appendText(p Piece) error {
 	return s.writePrinted(0)
 }
 
-// abandon waits for the blocks that an error has left, so that no task outlives its piece.
-func (s *printing) abandon() {
+// close waits for the blocks that an error has left, so that no task outlives its piece.
+func (s *printing) close() {
 	for _, b := range s.printed {
 		_ = b.compressing.Wait()
 	}
+	s.batches.Put(s.batch)
+	s.a.w.records.closeWindow(s.window)
 }
 
 // reserve waits for the memory of the window and one block, and takes that of further blocks if it is free. It returns
@@ -145,7 +161,8 @@ func (s *printing) printWindow() error {
 	rows, err := s.window.numRows(s.passed)
 	for from := 0; from < rows && err == nil; {
 		var round []*textBlock
-		for from < rows && len(round) < s.width {
+		// A thread without help writes each block while it is in the processor's cache.
+		for from < rows && len(round) < s.width && (len(round) == 0 || s.a.crew.Idle()) {
 			b := s.blocks.Get().(*textBlock) //nolint:errcheck // the pool holds nothing else
 			b.from, b.to = from, s.blockEnd(from, rows)
 			round, from = append(round, b), b.to
@@ -227,17 +244,23 @@ func (s *printing) writePrinted(left int) error {
 		if err := b.compressing.Wait(); err != nil {
 			return err
 		}
-		err := s.a.writeBatch(b.Rows, func(o *outFile) error {
-			if b.declined {
-				return o.writeRecords(s.a.w.records, s.window.slice(b.from, b.to))
-			}
-			return o.records.(blockWriter).WriteBlock(&b.Block) //nolint:errcheck // every writer of text is one
-		})
-		if err != nil {
+		s.printed, b.compressing = s.printed[1:], nil
+		if err := s.write(b); err != nil {
 			return err
 		}
-		s.printed, b.compressing = s.printed[1:], nil
-		s.blocks.Put(b)
 	}
 	return nil
+}
+
+func (s *printing) write(b *textBlock) error {
+	if s.ahead != nil {
+		return s.keep(b)
+	}
+	defer s.blocks.Put(b)
+	return s.a.writeBatch(b.Rows, func(o *outFile) error {
+		if b.declined {
+			return o.writeRecords(s.a.w.records, s.window.slice(b.from, b.to))
+		}
+		return o.records.(blockWriter).WriteBlock(&b.Block) //nolint:errcheck // every writer of text is one
+	})
 }

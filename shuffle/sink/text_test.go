@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
@@ -85,6 +87,28 @@ func unpacked(t *testing.T, file []byte, codec string) []byte {
 	return text
 }
 
+// appendText writes the pieces of a partition. With many threads, it has them printed in advance.
+func appendText(t *testing.T, w *Writer, pieces []Piece) {
+	t.Helper()
+	key := model.PartitionKey{Path: "k=a"}
+	var err error
+	if w.cfg.Threads > 8 {
+		p := w.Partition(key)
+		p.Share(parallel.NewCrew(w.cfg.Threads))
+		err = errors.Join(p.AppendAll(pieces), p.Close())
+		if text := w.records.text; pieces[2].ahead == nil || !text.memory.TryAcquire(text.memoryBytes) {
+			t.Error("a piece was not printed in advance, or has kept its memory")
+		}
+		pieces = nil
+	}
+	for _, p := range pieces {
+		err = errors.Join(err, w.Append(key, p))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestTextIsTheSameWithAnyThreadsAndMemory has a piece of two windows, small pieces, and a block that is declined.
 func TestTextIsTheSameWithAnyThreadsAndMemory(t *testing.T) {
 	text := func(row int) (value, field string) {
@@ -99,21 +123,18 @@ func TestTextIsTheSameWithAnyThreadsAndMemory(t *testing.T) {
 	sc := textConfig(t, "none", 1).Schema
 	small, few := textPiece(t, sc, 10, text)
 	large, many := textPiece(t, sc, 130_000, text)
-	want := slices.Concat(few, many, few, few)
+	medium, some := textPiece(t, sc, 30_000, text)
+	want := slices.Concat(few, many, some, few)
 	for codec, target := range map[string]int64{"none": 9 << 20, "gzip": 1 << 30, "zstd": 256 << 10} {
 		var first [][]byte
-		for _, threads := range []int{1, 8} {
+		for _, threads := range []int{1, 8, 16} {
 			c := textConfig(t, codec, target)
 			c.Threads, c.TextBytes = threads, int64(threads-1)<<23+1
 			w, err := New(c)
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, p := range []Piece{small, large, small, small} {
-				if err := w.Append(model.PartitionKey{Path: "k=a"}, p); err != nil {
-					t.Fatal(err)
-				}
-			}
+			appendText(t, w, []Piece{small, large, medium, small})
 			out, err := w.Close()
 			if err != nil {
 				t.Fatal(err)
@@ -158,8 +179,11 @@ func TestATextThatCannotBeWrittenIsReportedWithItsRow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = w.Partition(model.PartitionKey{Path: "k=a"}).Append(p)
-	if err == nil || !strings.Contains(err.Error(), `row 30001, column "s"`) {
+	first, _ := textPiece(t, c.Schema, 10, func(int) (value, field string) { return "a", "" })
+	to := w.Partition(model.PartitionKey{Path: "k=a"})
+	to.Share(parallel.NewCrew(c.Threads))
+	err = to.AppendAll([]Piece{first, p, first})
+	if err == nil || !strings.Contains(err.Error(), `row 30011, column "s"`) {
 		t.Errorf("the error is %v", err)
 	}
 	if err := w.Abort(); err != nil {

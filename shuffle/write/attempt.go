@@ -31,6 +31,8 @@ type attempt struct {
 	// partitions has the keys by their ids, up to the current run. The assigner may be further.
 	partitions []model.PartitionKey
 	replacer   *replacer // nil unless the rows are those of a file that is written again
+	spills     int       // how often a fused attempt has run out of memory
+	compressed bool      // the pages of some run could be compressed
 }
 
 func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
@@ -65,7 +67,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	}
 	a.encoding = block.Options{
 		Codec: codec, Level: c.Conf.Spec.CompressionLevel, DictionaryBytes: dictionaryBytes(c.WholeBytes, len(inputs)),
-		Delta: c.Conf.Spec.Delta, Buffers: c.Buffers, SmallBytes: rules.SmallBytes,
+		Delta: c.Conf.Spec.Delta, Buffers: c.Buffers, SmallBytes: rules.SmallBytes, NoStatistics: a.prints(),
 	}
 	store := pages.Config{
 		Leaves: a.out, PieceRows: c.Conf.PieceRows, Rules: rules, Encoding: a.encoding, Sorted: c.Conf.SortsRuns(),

@@ -79,8 +79,7 @@ type fused struct {
 	ended    map[uint32]*sink.Partition // partitions that seem to be complete, and have no open file
 	sealed   map[uint32]int64           // memory that each sealed partition has used
 	outboxes map[uint32]*outbox
-	writes   [][]*parallel.Task // of the outboxes, for each of the last runs
-	spills   int
+	writes   [][]*parallel.Task  // of the outboxes, for each of the last runs
 	mergers  mergers             // of partitions whose pieces overlap
 	merging  chan struct{}       // has one element for each large merge that runs
 	counters model.FetchCounters // of spilled pieces
@@ -263,7 +262,8 @@ func (d *fused) pieceSizes(id uint32) []int64 {
 }
 
 // fillsGroup reports whether pieces of some sizes fill a row group together with those that the sink has. It applies
-// the rule of the sink: a row group closes at the cut nearest to its target size.
+// the rule of the sink: a row group closes at the cut nearest to its target size. Text has no row groups, so any piece
+// is enough.
 func (d *fused) fillsGroup(p *sink.Partition, sizes []int64) bool {
 	size, last := int64(0), int64(0)
 	if p != nil {
@@ -272,7 +272,7 @@ func (d *fused) fillsGroup(p *sink.Partition, sizes []int64) bool {
 	for _, last = range sizes {
 		size += last
 	}
-	return len(sizes) > 0 && size+last/2 >= d.Conf.RowGroupBytes
+	return len(sizes) > 0 && (d.prints() || size+last/2 >= d.Conf.RowGroupBytes)
 }
 
 // append passes a piece of the page store to the sink. Its pages are shared, not copied. left is the number of
@@ -410,6 +410,9 @@ func (d *fused) concurrentWriters(ids []uint32) int {
 
 // finish completes every partition. It removes the scratch files before the output is complete.
 func (d *fused) finish(ctx context.Context) (err error) {
+	if d.prints() && d.overlaps() { // this prints several pieces of the last run at a time
+		d.startWriting(ctx)
+	}
 	if err := d.settle(); err != nil {
 		return err
 	}

@@ -19,10 +19,14 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 		return err
 	}
 	lowMemory := !m.allRowsFit(r)
+	bytes := m.partitionBytes(r)
+	uncompressed := m.partsFit(r) || m.printedRowsFit(r)
+	m.compressed = m.compressed || !uncompressed
 	err := m.pages.Begin(pages.Run{
-		Rows: r.rows, Expected: m.expectedRows(r), Bytes: m.partitionBytes(r), Memory: m.Budget(resources.Pages),
+		Rows: r.rows, Expected: m.expectedRows(r), Bytes: bytes, Memory: m.Budget(resources.Pages),
 		Plentiful:    m.openPiecesFit(r),
-		Uncompressed: m.partsFit(r),
+		Uncompressed: uncompressed,
+		OnlyRecode:   uncompressed && m.streams(),
 		Shared:       func(id uint32) bool { return m.key(id).Shared() && !m.hasBands() },
 	})
 	if err != nil {

@@ -65,7 +65,7 @@ func (d *fused) newMerger(shared bool) (*merge.Merger, error) {
 		leaves = append(leaves, partition.PathLeaf)
 	}
 	return merge.New(merge.Config{
-		Leaves: leaves, Keyer: keyer, Split: shared, Block: d.encoding, PieceRows: d.Conf.PieceRows,
+		Leaves: leaves, Keyer: keyer, Split: shared, Block: d.orderedEncoding(), PieceRows: d.Conf.PieceRows,
 		KeyBytes: d.Conf.KeyBytes, MemoryBytes: d.mergeBytes(), FS: d.FS, Dir: d.Dir, Attempt: d.Attempt,
 		MaxPieceBytes: resources.MaxPieceBytes(&d.Conf, d.WholeBytes),
 		NextFile:      d.nextFile, Revise: d.isGroup(d.Conf.PieceRows),

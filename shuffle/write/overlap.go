@@ -93,13 +93,20 @@ func (d *fused) writePromised(ctx context.Context, o *outbox, promises []func() 
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		b := o.pieces[0]
-		o.pieces, o.sizes = o.pieces[1:], o.sizes[1:]
-		if err := o.to.Append(sink.Piece{Piece: b, From: d.Attempt, Release: func() { d.pages.Recycle(b) }}); err != nil {
+		n := 1
+		if d.prints() {
+			n = min(len(o.pieces), d.Threads)
+		}
+		var pieces []sink.Piece
+		for _, b := range o.pieces[:n] {
+			pieces = append(pieces, sink.Piece{Piece: b, From: d.Attempt, Release: func() { d.pages.Recycle(b) }})
+		}
+		o.pieces, o.sizes = o.pieces[n:], o.sizes[n:]
+		if err := o.to.AppendAll(pieces); err != nil {
 			return err
 		}
 		o.open.Store(o.to.Bytes())
-		o.taken.Add(1)
+		o.taken.Add(int64(n))
 	}
 	return nil
 }

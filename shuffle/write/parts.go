@@ -261,7 +261,7 @@ func (d *bucketWriter) arranger() (*arranger, error) {
 	if a := d.arrangers.Get(); a != nil {
 		return a, nil
 	}
-	a, err := arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
+	a, err := arrange.New(&d.Conf, d.out, d.orderedEncoding(), &d.collected)
 	return &arranger{Arranger: a}, err
 }
 

@@ -21,6 +21,8 @@ type Column struct {
 	Nulls [][]byte
 	// Missing reports whether a text that is no value of the column's type means null; nil: none does.
 	Missing func(text []byte) bool
+	// Uncoded keeps texts from getting a dictionary.
+	Uncoded bool
 
 	convert    func(c *Column, to *vector.Vector, f *Fields, field int) int
 	many       manyValues // nil if the type has none

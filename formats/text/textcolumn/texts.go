@@ -61,7 +61,7 @@ func (c *Column) strings(to *vector.Vector, f *Fields, field int) int {
 	rows := f.Rows()
 	def := levels(to, rows)
 	vals := &to.Values
-	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.mostlyDistinct {
+	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.mostlyDistinct && !c.Uncoded {
 		c.texts.begin(vals)
 	}
 	if vals.Dict != nil && !c.texts.savesWork(len(vals.Codes)) {

@@ -30,6 +30,9 @@ func (b *Block) Compress(c Compression) (err error) {
 	return err
 }
 
+// Memory is the size of the block's buffers.
+func (b *Block) Memory() int { return cap(b.Text) + cap(b.packed) }
+
 // An encoder takes a few megabytes, so only the threads that are compressing have one, and not every open file.
 var gzipEncoders, zstdEncoders sync.Pool
 

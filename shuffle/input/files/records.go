@@ -170,6 +170,7 @@ func (f *recordsFile) openReader(ctx context.Context) (err error) {
 	if f.rd, err = f.file.Read(ctx, r, in.Lane, o, memory.DefaultAllocator); err != nil {
 		return err
 	}
+	f.rd.Uncoded = in.Printed
 	f.begin = f.rd.Offset()
 	return nil
 }
