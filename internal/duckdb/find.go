@@ -26,6 +26,8 @@ const (
 // Program is an installed DuckDB.
 type Program struct {
 	Path string // of the executable file
+
+	standby standby
 }
 
 // howTo is the end of the messages about a program that is missing or unsuitable.

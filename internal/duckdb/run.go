@@ -1,18 +1,16 @@
 package duckdb
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"os/exec"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/sluice-engine/sluice/internal/child"
 )
 
 // Limits are what a run may use.
@@ -46,28 +44,22 @@ func (p *Program) Run(ctx context.Context, l Limits, setup []string, last string
 	if err != nil {
 		return nil, err
 	}
-	var out, problem bytes.Buffer
-	cmd := p.command(&l)
-	cmd.Stdin = strings.NewReader(script)
-	cmd.Stdout = &out
-	cmd.Stderr = &problem
-	err = child.Run(ctx, cmd)
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
+	d, err := p.take(ctx, &l)
 	if err != nil {
-		return nil, parseError(problem.Bytes(), err)
+		return nil, err
 	}
-	return out.Bytes(), nil
-}
-
-// command returns the command that starts DuckDB. It ends at the first error.
-func (p *Program) command(l *Limits) *exec.Cmd {
-	cmd := exec.Command(p.Path, "-no-init", "-no-agent", "-bail", "-batch", "-json")
-	cmd.Dir = "/"
-	home := cmp.Or(l.TempDir, "/")
-	cmd.Env = []string{"HOME=" + home, "TMPDIR=" + home, "LC_ALL=C.UTF-8"}
-	return cmd
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	defer d.close()
+	writing.Go(func() {
+		d.write(script)
+		_ = d.in.Close() // a process that has ended does not read it
+	})
+	rows, err := io.ReadAll(d.out)
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
+		return nil, err
+	}
+	return rows, nil
 }
 
 // script returns the input with which DuckDB starts, and runs statements.

@@ -175,3 +175,22 @@ func TestSession(t *testing.T) {
 		}
 	}
 }
+
+func TestAProcessThatWasStartedEarlyKeepsTheLimitsOfItsRun(t *testing.T) {
+	p := &duckdb.Program{Path: duckdbtest.Program(t).Path}
+	home := t.TempDir()
+	defer p.StartEarly(3, home)()
+	l := duckdb.Limits{Settings: []string{"SET VARIABLE home=getenv('HOME')"}}
+	s, err := p.Start(t.Context(), l, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if rows, err := s.Rows("SELECT getvariable('home')"); err != nil || !strings.Contains(string(rows), home) {
+		t.Errorf("the session has not got the process that was waiting: %s, %v", rows, err)
+	}
+	_, err = p.Run(t.Context(), l, nil, "COPY (SELECT 1) TO "+duckdb.Literal(filepath.Join(home, "new.csv")))
+	if err == nil || !strings.Contains(err.Error(), "Permission") {
+		t.Errorf("writing a file that is not allowed: %v", err)
+	}
+}

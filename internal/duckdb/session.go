@@ -1,14 +1,10 @@
 package duckdb
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
-
-	"github.com/sluice-engine/sluice/internal/child"
 )
 
 // Session is a DuckDB process that runs several statements, each of which depends on the results of those before it. It
@@ -16,10 +12,8 @@ import (
 type Session struct {
 	Version string // of DuckDB, such as 2.0.1
 
-	in    io.WriteCloser
-	out   *io.PipeReader
-	rows  *json.Decoder
-	ended chan struct{}
+	*process
+	rows *json.Decoder
 }
 
 // Start starts DuckDB as Run does, and runs the statements of setup. Their errors are those of the first call of Rows.
@@ -29,28 +23,11 @@ func (p *Program) Start(ctx context.Context, l Limits, setup []string) (*Session
 	if err != nil {
 		return nil, err
 	}
-	cmd := p.command(&l)
-	in, err := cmd.StdinPipe()
+	d, err := p.take(ctx, &l)
 	if err != nil {
-		return nil, fmt.Errorf("start DuckDB: %w", err)
+		return nil, err
 	}
-	out, w := io.Pipe()
-	var problem bytes.Buffer
-	cmd.Stdout, cmd.Stderr = w, &problem
-	s := &Session{in: in, out: out, rows: json.NewDecoder(out), ended: make(chan struct{})}
-	go func() {
-		defer close(s.ended)
-		err := child.Run(ctx, cmd)
-		switch {
-		case ctx.Err() != nil:
-			err = context.Cause(ctx)
-		case err != nil:
-			err = parseError(problem.Bytes(), err)
-		default:
-			err = errors.New("DuckDB has ended before its last statement")
-		}
-		_ = w.CloseWithError(err) // never fails
-	}()
+	s := &Session{process: d, rows: json.NewDecoder(d.out)}
 	if err := s.checkVersion(p); err != nil {
 		s.Close()
 		if ctx.Err() != nil {
@@ -80,9 +57,6 @@ func (s *Session) checkVersion(p *Program) error {
 	return err
 }
 
-// write sends statements. If the process has ended, Rows returns the reason.
-func (s *Session) write(text string) { _, _ = io.WriteString(s.in, text) }
-
 // Rows runs a statement that returns rows, at least one, and returns them as a JSON array. The rules for the text of
 // users are those of Run.
 func (s *Session) Rows(statement string) ([]byte, error) {
@@ -92,15 +66,13 @@ func (s *Session) Rows(statement string) ([]byte, error) {
 	}
 	s.write(line)
 	var rows json.RawMessage
-	if err := s.rows.Decode(&rows); err != nil {
+	if err := s.rows.Decode(&rows); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, errors.New("DuckDB has ended before its last statement")
+	} else if err != nil {
 		return nil, err
 	}
 	return rows, nil
 }
 
 // Close ends the process.
-func (s *Session) Close() {
-	_ = s.in.Close()  // a process that has ended does not read it
-	_ = s.out.Close() // never fails
-	<-s.ended
-}
+func (s *Session) Close() { s.close() }
