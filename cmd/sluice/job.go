@@ -34,7 +34,8 @@ type job struct {
 	name string // that the user gave to the job; Name has a default, which is not sent to a cluster
 
 	file      *embedded.JobFile // the source of the job; nil for standard input
-	temporary bool              // the output is removed after the job, which then cannot be resumed
+	temporary bool              // an interrupted job is cancelled, because the next one does its work
+	toResult  bool              // the output is an embedded.Result
 	// showsCompactions prints what a compaction in this process does with each partition, before each of its jobs
 	showsCompactions bool
 	// compaction is what was read to show what the job does; nil if nothing was shown

@@ -201,7 +201,7 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 		TempDirs: j.TempDir, TempReserve: j.tempReserve,
 		Threads: j.wantedThreads, Slots: j.Slots, Memory: int64(j.MemoryLimit),
 		Execution: execution, Logger: a.logger(slog.LevelWarn), JobFile: j.file, DuckDB: j.DuckDB,
-		NoResume: j.temporary, Compaction: j.compaction,
+		NoResume: j.temporary, ToResult: j.toResult, Compaction: j.compaction,
 	}
 	if j.Receipt != "" {
 		o.Files = func(f []model.FileReceipt) { files = f }

@@ -95,7 +95,7 @@ func (a *app) runRows(ctx context.Context, j job, from arrival, to *rowsOut, pro
 	if err != nil {
 		return err
 	}
-	j.temporary = true
+	j.toResult = true
 	st, _, err := a.runEmbedded(ctx, j, from, progress)
 	if err == nil && st.State == model.JobSucceeded {
 		var path string

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -16,7 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/input/files"
 	"github.com/sluice-engine/sluice/shuffle/read"
 	"github.com/sluice-engine/sluice/shuffle/write"
-	"github.com/sluice-engine/sluice/storage/vfs"
+	"github.com/sluice-engine/sluice/storage/unsynced"
 )
 
 // table is a table of a program, in local files: Parquet for queries, Arrow for commands.
@@ -104,7 +103,7 @@ func (r *attempt) rangeTable(ctx context.Context, set *tableSet, from *model.Rea
 	all.Rows = 0
 	all.Bytes = 0
 	resources := r.resources(filepath.Join(dir, "merge"))
-	resources.FS = unsynced{r.FS}
+	resources.FS = unsynced.FS{FS: r.FS}
 	before := set.rows
 	out, err := read.Run(ctx, read.Config{
 		Conf: conf, Attempt: r.Attempt, Range: all, Sources: sources, Resources: resources, Fetch: r.Fetch, KeepSchema: true,
@@ -147,7 +146,7 @@ func (r *attempt) splitTable(ctx context.Context, set *tableSet, conf *model.Job
 		return table{}, err
 	}
 	resources := r.resources(filepath.Join(dir, "spill"))
-	resources.FS = unsynced{r.FS}
+	resources.FS = unsynced.FS{FS: r.FS}
 	before := set.rows
 	out, err := write.Fuse(ctx, write.Config{
 		Conf: own, Source: source, Rows: all.Rows, Attempt: r.Attempt, Resources: resources, KeepSchema: true,
@@ -213,31 +212,3 @@ func (r *attempt) written(conf model.JobConf, rows *schema.Schema) (table, error
 	}
 	return t, nil
 }
-
-// unsynced is a file system whose files are lost with the process, so that nothing is synced. It hides object stores: a
-// table is always a local file.
-type unsynced struct{ vfs.FS }
-
-type unsyncedFile struct{ vfs.File }
-
-func (unsyncedFile) Sync() error { return nil }
-
-func (u unsynced) Create(name string) (vfs.File, error) {
-	f, err := u.FS.Create(name)
-	if err != nil {
-		return nil, err
-	}
-	return unsyncedFile{f}, nil
-}
-
-func (u unsynced) CreateNew(name string) (vfs.File, error) {
-	f, err := u.FS.CreateNew(name)
-	if err != nil {
-		return nil, err
-	}
-	return unsyncedFile{f}, nil
-}
-
-func (unsynced) SyncDir(string) error { return nil }
-
-func (unsynced) OpenBarrier(string) (vfs.Barrier, error) { return nil, errors.ErrUnsupported }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
-	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/internal/duckdb"
@@ -32,7 +31,6 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/storage/scratch"
 	"github.com/sluice-engine/sluice/storage/stores"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // MinMemory is the least Options.Memory that users can choose. With less, jobs spill many small files.
@@ -62,6 +60,8 @@ type Options struct {
 	Compaction *compact.Selection
 	// NoResume cancels an interrupted job although some of its tasks are finished.
 	NoResume bool
+	// ToResult states that the output is a Result. Such a job has no journal, and cannot be resumed.
+	ToResult bool
 	// Metrics, if set, count what the job does.
 	Metrics *monitor.Metrics
 	// Files, when set, is called with the files of the new output before they are committed; again if that step is
@@ -103,10 +103,11 @@ func Run(ctx context.Context, o Options, spec model.JobSpec,
 	}
 	if len(spec.Stages) > 0 {
 		e.o.Slots = e.o.programSlots()
+		defer e.startDuckDB()()
 	}
 	submit := func(ctx context.Context, co *coordinator.Coordinator) (model.JobID, error) {
 		id, err := co.Submit(process.WithOrigin(ctx, false), spec, "")
-		if err != nil {
+		if err != nil || o.ToResult {
 			return id, err
 		}
 		return id, errors.Join(o.JobFile.note(e.space.Dirs()[0]), e.space.SetCluster(string(id)))
@@ -116,11 +117,22 @@ func Run(ctx context.Context, o Options, spec model.JobSpec,
 	})
 }
 
+// programMemory is the memory for each program that runs at the same time as others.
+const programMemory = 1 << 30
+
+// startDuckDB starts one DuckDB for the plan and one for the first task, if the memory has room while they wait.
+func (e *embedded) startDuckDB() (stop func()) {
+	db, err := e.duckdb.Find() // the plan reports the error
+	if err != nil || e.o.Memory < programMemory {
+		return func() {}
+	}
+	return db.StartEarly(2, filepath.Join(e.space.Dirs()[0], "duckdb"))
+}
+
 // programSlots is how many tasks of a job with programs run at the same time. Each has phases with little work, in
 // which the others use the processor.
 func (o *Options) programSlots() int {
-	const memory = 1 << 30 // for each
-	return int(min(max(o.Memory/memory, 1), int64(max(o.Threads, 1))))
+	return int(min(max(o.Memory/programMemory, 1), int64(max(o.Threads, 1))))
 }
 
 // Suspended is the error of a job that was interrupted and that Resume can continue.
@@ -181,12 +193,12 @@ func (e *embedded) keep() error {
 // run replays the journal, and runs the job that begin returns until it has ended or is suspended.
 func (e *embedded) run(ctx context.Context, execution model.Execution, watch func(model.JobStatus),
 	begin beginFunc) (st model.JobStatus, err error) {
-	log, err := journal.Open(filepath.Join(e.space.Dirs()[0], journalFile))
+	log, fsys, err := e.durability()
 	if err != nil {
 		return st, err
 	}
 	files := work.New(work.Config{
-		Site: plan.Site{FS: vfs.OS, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
+		Site: plan.Site{FS: fsys, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
 			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache, FewerThreads: e.fewerThreads},
 		Published: e.o.Files, Compaction: e.o.Compaction, Scratch: e.space,
 	})
@@ -299,7 +311,7 @@ func (e *embedded) watch(ctx, all context.Context, co *coordinator.Coordinator, 
 		switch {
 		case err != nil || now.State == model.JobPublishing:
 			return
-		case e.o.NoResume:
+		case e.o.NoResume, e.o.ToResult:
 		// a resumed fused task keeps its finished files
 		case hasFinished(now), now.State == model.JobRunning && ex.FilesWritten() > 0:
 			suspend(&Suspended{Job: id})

@@ -98,3 +98,22 @@ func options(t *testing.T) Options {
 	return Options{TempDirs: []string{filepath.Join(t.TempDir(), "temp")}, Threads: 2, Memory: 512 << 20,
 		Logger: nodetest.Quiet()}
 }
+
+func TestASingleFileNeedsNoJournal(t *testing.T) {
+	in := nodetest.Landing(t)
+	for _, single := range []bool{false, true} {
+		o, found := options(t), false
+		spec := model.JobSpec{Input: []string{in}, Out: filepath.Join(t.TempDir(), "rows"), SingleFile: single}
+		if single {
+			spec.Out += ".parquet"
+		}
+		st, err := Run(t.Context(), o, spec, func(model.JobStatus) {
+			journals, _ := filepath.Glob(filepath.Join(o.TempDirs[0], "*", journalFile))
+			found = found || len(journals) > 0
+		})
+		if err != nil || st.State != model.JobSucceeded || found == single {
+			t.Errorf("single file %t: %v, %+v, journal %t", single, err, st.Failure, found)
+		}
+		nodetest.Empty(t, o.TempDirs[0])
+	}
+}

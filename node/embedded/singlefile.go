@@ -118,7 +118,7 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	// A file that will be moved goes to the disk while it is written. Otherwise its sync would wait for all of it.
 	job.NoFsync = !f.isRenamed() || !canMove(vfs.OS, filepath.Dir(job.Out), filepath.Dir(f.spec.Out))
 	files := o.Files
-	o.NoResume, o.Files = true, nil
+	o.ToResult, o.Files = true, nil
 	st, err = Run(ctx, o, job, func(now model.JobStatus) {
 		if watch != nil && !now.State.Terminal() { // the job has not succeeded before the file is in its place
 			watch(f.status(now))

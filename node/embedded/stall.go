@@ -44,7 +44,11 @@ func (e *embedded) supervise(ctx context.Context, watch func(model.JobStatus),
 		mu.Lock()
 		defer mu.Unlock()
 		abandon()
-		return model.Failf(model.ReasonIO, "%w; %s", stall, stallAdvice(last))
+		reached := last
+		if e.o.ToResult { // whatever it has published is on that disk
+			reached = model.JobStatus{}
+		}
+		return model.Failf(model.ReasonIO, "%w; %s", stall, stallAdvice(reached))
 	})
 	return last, err
 }

@@ -41,6 +41,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/query"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/unsynced"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -257,7 +258,7 @@ func writeSchema(path string, sc *schema.Schema, kv metadata.KeyValueMetadata) e
 	b.Write(footer)
 	b.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(footer))))
 	b.WriteString(magic)
-	return vfs.WriteFile(vfs.OS, path, b.Bytes())
+	return vfs.WriteFile(unsynced.FS{FS: vfs.OS}, path, b.Bytes())
 }
 
 // analyse finds out how a program can run, and returns its result as a table for later ones.
