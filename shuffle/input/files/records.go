@@ -154,6 +154,10 @@ func (f *recordsFile) Next(ctx context.Context) (*input.RowGroup, error) {
 	return g, nil
 }
 
+// minCodedRows is the number of rows from which the texts of a range get a dictionary. With fewer, most of its entries
+// would be looked up a second time by the encoder.
+const minCodedRows = 4 << 10
+
 // openReader begins to read the range. It returns io.EOF if a record of an earlier part covers the range.
 func (f *recordsFile) openReader(ctx context.Context) (err error) {
 	p, in := f.chunk, f.opener.records
@@ -170,7 +174,7 @@ func (f *recordsFile) openReader(ctx context.Context) (err error) {
 	if f.rd, err = f.file.Read(ctx, r, in.Lane, o, memory.DefaultAllocator); err != nil {
 		return err
 	}
-	f.rd.Uncoded = in.Printed
+	f.rd.Uncoded = in.Printed || p.Rows < minCodedRows
 	f.begin = f.rd.Offset()
 	return nil
 }
