@@ -41,3 +41,17 @@ func (r *Reader) Draw(n int, share float64, seed uint64) (drawn []Drawn) {
 	}
 	return drawn
 }
+
+// openRows is about the number of rows that take as long to read as a row group takes to open.
+const openRows = 1024
+
+// Effort returns the share of the input that takes as long to read as a number of rows. Tiny row groups count as
+// larger ones, or a sample of some million rows would open each of a million files.
+func (r *Reader) Effort(rows int) float64 {
+	in := r.Schema.Input
+	var groups int64
+	for i := range in.Files {
+		groups += int64(len(in.Files[i].RowGroups))
+	}
+	return float64(rows) / float64(max(in.Rows, groups*openRows, 1))
+}

@@ -94,3 +94,18 @@ func TestDrawSelectsRowGroupsByTheirSizes(t *testing.T) {
 	}
 	plantest.Want(t, len(r.Draw(1, 1, 0)), nil, "4")
 }
+
+func TestSamplesOfTinyRowGroupsOpenFewOfThem(t *testing.T) {
+	const numGroups = 1 << 12
+	for rows, want := range map[int64]int{8: 64, 1024: 64, 4096: 16} {
+		groups := make([]layout.RowGroup, numGroups)
+		for i := range groups {
+			groups[i].Rows = rows
+		}
+		in := &footers.Input{Rows: rows * numGroups, Files: []layout.File{{RowGroups: groups}}}
+		r := sample.Reader{Schema: &schemas.Schema{Input: in}}
+		if got := len(r.Draw(1, r.Effort(1<<16), 0)); got != want {
+			t.Errorf("%d row groups of %d rows are drawn, want %d", got, rows, want)
+		}
+	}
+}

@@ -76,7 +76,8 @@ func (d *decider) sampleKeys(ctx context.Context, p *model.Partitioning) (*parti
 		return small, err
 	}
 	for scale := 1; ; {
-		share, groups := s.shareOf(scale*s.keys), d.rows.Draw(scale*groupsPerRange*s.ranges, s.shareOf(scale*largeRows), 0)
+		share := s.shareOf(scale * s.keys)
+		groups := d.rows.Draw(scale*groupsPerRange*s.ranges, max(d.rows.Effort(scale*largeRows), share), 0)
 		large, err := s.read(ctx, groups, share)
 		if err != nil || share >= 1 || !s.isSparse(large) {
 			return large, err
@@ -104,7 +105,7 @@ var errOtherKeys = errors.New("the keys of a row group differ from the sample")
 // small returns the sample of a few row groups, if the first rows of many others have the same distribution. It returns
 // nil otherwise, and if the input is too small to save time in this way.
 func (s *keySampler) small(ctx context.Context) (*partition.Sample, error) {
-	groups := s.rows.Draw(smallGroups, s.shareOf(smallRows), 0)
+	groups := s.rows.Draw(smallGroups, max(s.rows.Effort(smallRows), s.shareOf(s.keys)), 0)
 	rows := lists.Sum(groups, func(g sample.Drawn) int64 { return g.Rows })
 	if 2*rows >= s.schema.Input.Rows {
 		return nil, nil

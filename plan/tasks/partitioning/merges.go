@@ -105,7 +105,7 @@ func bucketSizes(ctx context.Context, rows *sample.Reader, p model.Partitioning,
 	}
 	p.MaxValues = mergeKeys
 	files, inputRows := bytes/target+1, float64(max(rows.Schema.Input.Rows, 1))
-	groups := rows.Draw(max(mergeGroups, mergeGroupsPerFile*int(files)), mergeRows/inputRows, 0)
+	groups := rows.Draw(max(mergeGroups, mergeGroupsPerFile*int(files)), rows.Effort(mergeRows), 0)
 	var mu sync.Mutex // guards sizes
 	sizes := map[string]map[uint32]float64{}
 	receiver := func(i int) func(*keyCounts) error {
