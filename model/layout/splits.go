@@ -18,8 +18,8 @@ type Packing struct {
 	Sorted    bool  // rows are sorted within partitions
 	// Ordered packs files in the order in which they are given, so that their rows keep it.
 	Ordered bool
-	// Numbered does so, too, and adds the numbers of the rows.
-	Numbered bool
+	// FirstRows, if it is not nil, does so, too. It has model.SplitChunk.Numbers by file and row group.
+	FirstRows [][]int64
 	// Large makes fewer and larger splits than Spark, up to SplitSize, as a shuffle needs them; see limits.
 	Large bool
 	// PerFile makes one split of each file, whatever its size.
@@ -160,8 +160,6 @@ type RowGroup struct {
 	SortMin []byte
 	// Alone reports that no other row group seems to have rows of the same partition; false if that is unknown.
 	Alone bool
-	// Number is that of the first row; see model.SplitChunk.Numbers.
-	Number int64
 }
 
 // Splits packs files into splits. Files are cut and packed as Spark does it, with one difference: a split owns whole
@@ -207,7 +205,7 @@ func Splits(files []File, p Packing) []model.Split {
 		slices.SortStableFunc(ranges, func(a, b Range) int {
 			return bytes.Compare(files[a.File].sortMin(owned(a)), files[b.File].sortMin(owned(b)))
 		})
-	case !p.Ordered && !p.Numbered:
+	case !p.Ordered && p.FirstRows == nil:
 		longestFirst(ranges)
 	}
 	var splits []model.Split
@@ -215,10 +213,10 @@ func Splits(files []File, p Packing) []model.Split {
 		s := model.Split{Index: i, Chunks: make([]model.SplitChunk, 0, len(bin))}
 		for _, r := range bin {
 			s.Chunks = append(s.Chunks, files[r.File].Chunk(owned(r)))
-			if p.Numbered {
+			if p.FirstRows != nil {
 				c := &s.Chunks[len(s.Chunks)-1]
 				for _, rg := range owned(r) {
-					c.Numbers = append(c.Numbers, files[r.File].RowGroups[rg].Number)
+					c.Numbers = append(c.Numbers, p.FirstRows[r.File][rg])
 				}
 			}
 		}

@@ -39,7 +39,7 @@ func Make(job *compiled.Job, sc *schemas.Schema, p partitioning.Result, conf mod
 	m := &maker{job: job, schema: sc, partitioning: p}
 	statements, err := sparkSQL(job, sc)
 	j := layout.Job{
-		Conf: conf, Splits: layout.Splits(m.numberedFiles(), m.packing(slots, conf.Execution)),
+		Conf: conf, Splits: layout.Splits(sc.Input.Files, m.packing(slots, conf.Execution)),
 		InputFiles: int64(len(sc.Input.Files)), InputRows: sc.Input.Rows, InputBytes: sc.Input.Bytes,
 		SparkSQL: statements, Directories: sc.DirectoryColumns(), Demand: m.demand(conf.Partitioning),
 	}
@@ -121,22 +121,6 @@ func (m *maker) hasLongGroups() bool {
 	})
 }
 
-// numberedFiles returns the files of the input. If the job shuffles its rows, each row group has the number of its
-// first row.
-func (m *maker) numberedFiles() []layout.File {
-	if m.partitioning.FirstRows == nil {
-		return m.schema.Input.Files
-	}
-	files := slices.Clone(m.schema.Input.Files)
-	for i := range files {
-		files[i].RowGroups = slices.Clone(files[i].RowGroups)
-		for rg := range files[i].RowGroups {
-			files[i].RowGroups[rg].Number = m.partitioning.FirstRows[i][rg]
-		}
-	}
-	return files
-}
-
 // packing returns the rules by which row groups are packed into splits.
 func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 	kind := m.partitioning.Rule.Kind
@@ -147,7 +131,7 @@ func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 	keepsOrder := m.job.KeepsOrder() && kind == model.PartitionRoundRobin // a table can have partitions
 	return layout.Packing{SplitSize: int64(m.job.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: len(m.job.SortColumns()) > 0, Ordered: m.job.InPlace() || keepsOrder,
-		Numbered: kind == model.PartitionShuffled, Large: kind != model.PartitionNone,
+		FirstRows: m.partitioning.FirstRows, Large: kind != model.PartitionNone,
 		PerFile: m.job.FileName.HasInput()}
 }
 

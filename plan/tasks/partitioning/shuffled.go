@@ -21,10 +21,10 @@ func (d *decider) numberRows(ctx context.Context, p *model.Partitioning) error {
 	if err != nil {
 		return err
 	}
-	d.out.FirstRows = make([][]int64, len(selected))
-	for file, groups := range selected {
-		for _, rows := range groups {
-			d.out.FirstRows[file] = append(d.out.FirstRows[file], p.Rows)
+	d.out.FirstRows = selected
+	for _, groups := range selected {
+		for i, rows := range groups {
+			groups[i] = p.Rows
 			p.Rows += rows
 		}
 	}
