@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // func addVectors(sums, cells *uint64, n int) (total uint64)

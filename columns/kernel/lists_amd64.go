@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 package kernel
 
 // vectorBytes is the size of a vector of AVX2.

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // func equalVectors(b []byte, word uint64) int

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // The keys of minMaxNumbers, two vectors of numbers at a time: Y0 and Y1 have the smallest keys of each lane, Y2 and Y3

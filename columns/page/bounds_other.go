@@ -1,4 +1,4 @@
-//go:build !amd64
+//go:build !amd64 || sluice_noasm
 
 package page
 

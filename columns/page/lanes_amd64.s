@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // func expand4(dst, src *byte, def *uint8, n int, maxDef uint8) int

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // func unpack8(dst *uint32, src *byte, n, width int, layout *unpacking)

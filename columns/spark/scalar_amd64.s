@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // XXHashBytes of many byte arrays, for processors without AVX-512. The steps for the last 15 bytes are all computed, and

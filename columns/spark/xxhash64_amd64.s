@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // XXHashLong and XXHashInt of eight numbers in each vector, with AVX-512. Z0 to Z3 have 32 numbers, and then their

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 package block
 
 import "unsafe"

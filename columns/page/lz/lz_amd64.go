@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 package lz
 
 import "golang.org/x/sys/cpu"

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 #include "go_asm.h"
 

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 package snappy
 
 import "golang.org/x/sys/cpu"

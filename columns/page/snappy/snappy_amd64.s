@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // func decodeElements(dst, src []byte, d, s int, elements *[256]uint32, repeats *[16][64]byte) (int, int)

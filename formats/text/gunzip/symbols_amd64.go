@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 package gunzip
 
 import "golang.org/x/sys/cpu"

@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "go_asm.h"
 #include "textflag.h"
 

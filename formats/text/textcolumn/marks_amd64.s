@@ -1,3 +1,5 @@
+//go:build !sluice_noasm
+
 #include "textflag.h"
 
 // FIND sets the mask of the bytes of DATA that are one of the characters in Y0 to Y3, or at most the byte in Y4. It adds the
