@@ -9,6 +9,10 @@ import (
 // Max returns the highest code, or 0 if there is none.
 func Max(codes []uint32) uint32 {
 	highest, n := maxFirst(codes)
+	for ; n+8 <= len(codes); n += 8 {
+		c := (*[8]uint32)(codes[n : n+8])
+		highest = max(highest, max(c[0], c[1], c[2], c[3]), max(c[4], c[5], c[6], c[7]))
+	}
 	for _, c := range codes[n:] {
 		highest = max(highest, c)
 	}
@@ -18,7 +22,15 @@ func Max(codes []uint32) uint32 {
 // Widen copies codes to wider ones.
 func Widen[T Code](dst []uint32, src []T) {
 	dst = dst[:len(src)]
-	for i := widenFirst(dst, src); i < len(src); i++ {
+	i := widenFirst(dst, src)
+	for ; i+8 <= len(src); i += 8 {
+		to, from := (*[8]uint32)(dst[i:i+8]), (*[8]T)(src[i:i+8])
+		to[0], to[1] = uint32(from[0]), uint32(from[1])
+		to[2], to[3] = uint32(from[2]), uint32(from[3])
+		to[4], to[5] = uint32(from[4]), uint32(from[5])
+		to[6], to[7] = uint32(from[6]), uint32(from[7])
+	}
+	for ; i < len(src); i++ {
 		dst[i] = uint32(src[i])
 	}
 }

@@ -1,7 +1,7 @@
 // Package kernel has the inner loops over the codes, levels and fixed-width values of a column.
 //
 // Real tables consist mostly of dictionary codes, and each passes several such loops. Look-ups are unrolled Go, because
-// the gather instructions of most processors are no faster. The other loops use AVX2 where the processor has it.
+// the gather instructions of most processors are no faster. The other loops use AVX2 or NEON where they can.
 package kernel
 
 import "unsafe"

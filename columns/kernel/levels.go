@@ -3,6 +3,7 @@ package kernel
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"slices"
 )
 
@@ -14,16 +15,33 @@ const (
 // ClearAbsent sets the codes of the slots without a value to 0.
 func ClearAbsent(codes []uint32, def []uint8, maxDef uint8) {
 	def = def[:len(codes)]
-	for i := clearAbsentFirst(codes, def, maxDef); i < len(codes); i++ {
-		codes[i] &= -uint32(isLevel(def[i], maxDef))
-	}
+	n := clearAbsentFirst(codes, def, maxDef)
+	setAbsent(codes[n:], def[n:], maxDef, 0)
 }
 
 // SetAbsent sets the words of the slots without a value.
 func SetAbsent(words []uint64, def []uint8, maxDef uint8, to uint64) {
 	def = def[:len(words)]
-	for i := setAbsentFirst(words, def, maxDef, to); i < len(words); i++ {
-		words[i] = to ^ (to^words[i])&-uint64(isLevel(def[i], maxDef))
+	n := setAbsentFirst(words, def, maxDef, to)
+	setAbsent(words[n:], def[n:], maxDef, to)
+}
+
+// setAbsent visits only the slots without a value. It finds those among 64 at once, so that only the end of their loop
+// is mispredicted.
+func setAbsent[T uint32 | uint64](values []T, def []uint8, maxDef uint8, to T) {
+	for present := repeated(maxDef); len(def) >= 64; values, def = values[64:], def[64:] {
+		slots, absent := (*[64]T)(values), uint64(0) // bit k of byte j stands for slot 8*k+j
+		for _, word := range (*[8]uint64)(Values[uint64](def)) {
+			word ^= present
+			absent = absent>>1 | (word&^highBits+lowBits*0x7f|word)&highBits
+		}
+		for ; absent != 0; absent &= absent - 1 {
+			bit := bits.TrailingZeros64(absent)
+			slots[(bit<<3|bit>>3)&63] = to
+		}
+	}
+	for i, level := range def {
+		values[i] = to ^ (to^values[i])&-T(isLevel(level, maxDef))
 	}
 }
 

@@ -5,11 +5,6 @@ package kernel
 // vectorBytes is the size of a vector of AVX2.
 const vectorBytes = 32
 
-// equalVectors returns the size of the first whole vectors that consist of one word.
-//
-//go:noescape
-func equalVectors(b []byte, word uint64) int
-
 // transpose8 is Transpose for eight lists. The steps are stride bytes apart in dst.
 //
 //go:noescape
@@ -32,13 +27,6 @@ var bitPositions = func() (table [256][8]uint8) {
 	}
 	return table
 }()
-
-func equalFirst(b []byte, word uint64) int {
-	if !vectors {
-		return 0
-	}
-	return equalVectors(b, word)
-}
 
 func transposeFirst(dst, src, starts []uint32) (n int) {
 	if !vectors || len(dst) < Steps*len(starts) || len(src) < int(Max(starts))+Steps {

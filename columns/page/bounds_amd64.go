@@ -6,12 +6,7 @@ import (
 	"bytes"
 	"slices"
 	"unsafe"
-
-	"golang.org/x/sys/cpu"
 )
-
-// vectors reports whether the processor has AVX2.
-var vectors = cpu.X86.HasAVX2
 
 // The functions in bounds_amd64.s write the smallest keys of each lane to the first half of ends, and the largest keys
 // to the second half. n is the size of vals in bytes, a positive multiple of 64.

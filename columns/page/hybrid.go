@@ -100,6 +100,7 @@ func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 		done = packLevels(dst[at:], v, width)
 	case []uint32:
 		done = packFirst(dst[at:], v, width)
+		done += packCodes(dst[at+done/8*width:], v[done:], width)
 	}
 	at, vals = at+done/8*width, vals[done:]
 	// Each step stores eight bytes, and the next one begins at the first of them that is not complete. So no branch
@@ -107,14 +108,6 @@ func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	var acc uint64
 	w := uint(width)
 	n := uint(0) // n is the number of bits in acc, below 8 between steps
-	for ; w <= 14 && len(vals) >= 4; vals = vals[4:] {
-		low, high := uint64(vals[0])|uint64(vals[1])<<(w&63), uint64(vals[2])|uint64(vals[3])<<(w&63)
-		acc |= (low | high<<(2*w&63)) << (n & 7)
-		binary.LittleEndian.PutUint64(dst[at:], acc)
-		n += 4 * w
-		at += int(n >> 3)
-		acc, n = acc>>(n&56), n&7
-	}
 	for ; w <= 28 && len(vals) >= 2; vals = vals[2:] {
 		acc |= (uint64(vals[0]) | uint64(vals[1])<<(w&63)) << (n & 7)
 		binary.LittleEndian.PutUint64(dst[at:], acc)
@@ -241,26 +234,10 @@ func unpack[T uint8 | uint32](dst []T, src []byte, width int) {
 		dst, src = dst[n:], src[n/8*width:]
 	case []uint32:
 		n := unpackFirst(d, src, width)
-		d, dst = d[n:], dst[n:]
-		src = src[n/8*width:]
-		if width == 8 {
-			for i, b := range src[:len(d)] {
-				d[i] = uint32(b)
-			}
-			return
-		}
+		n += unpackCodes(d[n:], src[n/8*width:], width)
+		dst, src = dst[n:], src[n/8*width:]
 	}
 	mask := uint64(1)<<width - 1
-	for w := uint(width); w < 8 && len(dst) >= 8 && len(src) >= 8; dst, src = dst[8:], src[w:] {
-		low := binary.LittleEndian.Uint64(src)
-		high := low >> (4 * w)
-		dst[0], dst[4] = T(low&mask), T(high&mask)
-		low, high = low>>w, high>>w
-		dst[1], dst[5] = T(low&mask), T(high&mask)
-		low, high = low>>w, high>>w
-		dst[2], dst[6] = T(low&mask), T(high&mask)
-		dst[3], dst[7] = T(low>>w&mask), T(high>>w&mask)
-	}
 	i, bit := 0, 0
 	// This loop reads eight bytes at a time, as long as src has eight.
 	if fast := len(src) - 8; fast >= 0 && len(dst) > 0 {

@@ -38,9 +38,6 @@ func expandFirst(dst, src []byte, width int, def []uint8, maxDef uint8) (levels,
 	return 0, 0
 }
 
-// maxUnpackedWidth is the largest width of values that are within four bytes, wherever they begin.
-const maxUnpackedWidth = 25
-
 // unpackFirst is unpack for the first values. It returns their number.
 func unpackFirst(dst []uint32, src []byte, width int) int {
 	n := len(dst) &^ 15

@@ -1,8 +1,8 @@
-//go:build !amd64 || sluice_noasm
+//go:build !(amd64 || arm64) || sluice_noasm
 
 package page
 
-// These functions process nothing: only amd64 has vector instructions here.
+// Without assembly, these functions process nothing.
 
 func expandFirst(_, _ []byte, _ int, _ []uint8, _ uint8) (levels, values int) { return 0, 0 }
 

@@ -7,9 +7,6 @@ import "unsafe"
 // The loops of this file use AVX2. In the functions of vectors_amd64.s, n is a positive multiple of 8.
 
 //go:noescape
-func unpack8(dst *uint32, src *byte, n, width int, layout *unpacking)
-
-//go:noescape
 func pack8(dst *byte, src *uint32, n, width int)
 
 // expandWords is expand for values of size 32-bit words, 1 or 2. It stops where src has less than a vector of its
@@ -18,41 +15,6 @@ func pack8(dst *byte, src *uint32, n, width int)
 //go:noescape
 func expandWords(dst, src *byte, srcBytes int, def *uint8, n, size int, places *[256][8]uint8, maxDef uint8) (
 	levels, read int)
-
-// unpacking tells unpack8 where the eight values of a group are. The second half of its vector begins at the byte of
-// the fifth value.
-type unpacking struct {
-	bytes  [32]uint8 // the four bytes in which each value begins, counted from the beginning of its half
-	shifts [8]uint32
-}
-
-var unpackings = func() (all [maxUnpackedWidth + 1]unpacking) {
-	for width := range all {
-		for i := range 8 {
-			bit := i*width - i/4*(width/2*8)
-			all[width].shifts[i] = uint32(bit % 8)
-			for k := range 4 {
-				all[width].bytes[4*i+k] = uint8(bit/8 + k)
-			}
-		}
-	}
-	return all
-}()
-
-// unpackVectors is unpack for the first values, as long as src has a whole vector left. It returns their number.
-func unpackVectors(dst []uint32, src []byte, width int) int {
-	if !vectors || width == 0 || width > maxUnpackedWidth {
-		return 0
-	}
-	n := len(dst) &^ 7
-	if n/8*width > len(src)-32 { // a division takes longer than a short run
-		n = max(len(src)-32, 0) / width * 8
-	}
-	if n > 0 {
-		unpack8(&dst[0], &src[0], n, width, &unpackings[width])
-	}
-	return n
-}
 
 // packFirst packs the first whole groups of vals, and returns the number of their values. It overwrites up to
 // packedSlack bytes after them.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"unsafe"
 )
 
 // maxCodeBits limits the length of a Huffman code (4.2.1).
@@ -15,6 +16,7 @@ type huffman struct {
 	counted int // the sum of counts
 	codes   [256]code
 	packed  [256]uint16 // the same codes, with their lengths in the highest four bits
+	raised  [256]uint64 // the same codes in the highest bits, with their lengths in the lowest four
 	weights [256]uint8  // 0 for a byte that does not occur; the longest codes have 1, and each bit less adds one
 	highest int         // the highest byte that occurs
 	table   table       // for the weights
@@ -130,6 +132,7 @@ func (h *huffman) build() (size int) {
 			length := longest + 1 - int(weight)
 			h.codes[b] = code{value: next[length], length: uint16(length)}
 			h.packed[b] = uint16(length)<<12 | next[length]
+			h.raised[b] = uint64(next[length])<<(64-length) | uint64(length)
 			next[length]++
 		}
 	}
@@ -300,28 +303,40 @@ func (h *huffman) appendStream(dst, literals []byte, assembly bool) []byte {
 	if assembly {
 		putCodesWide(&w, literals[:whole], &h.codes)
 	} else {
-		w.putCodes(literals[:whole], &h.codes)
+		w.putCodes(literals[:whole], &h.raised)
 	}
 	w.put(1, 1) // marks the end
 	return w.close()
 }
 
-// putCodes writes the codes of whole groups of literals, the last one first.
-func (w *stream) putCodes(literals []byte, codes *[256]code) {
-	pending, n := w.pending, w.numPending
-	size := w.size
-	for end := len(literals); end >= group; end -= group {
-		four := binary.LittleEndian.Uint32(literals[end-group : end])
-		a, b := codes[four>>24], codes[byte(four>>16)]
-		c, d := codes[byte(four>>8)], codes[byte(four)]
-		first, second := uint64(a.value)|uint64(b.value)<<(a.length&63), uint64(c.value)|uint64(d.value)<<(c.length&63)
-		pending |= (first | second<<((a.length+b.length)&63)) << (n & 63)
-		n += uint64(a.length + b.length + c.length + d.length)
-		binary.LittleEndian.PutUint64(w.buf[size:], pending)
-		size += int(n / 8)
-		pending >>= n & 56
-		n %= 8
+// putCodes writes the codes of pairs of groups, the last literal first. The codes enter a word from above, so each
+// takes one load and one shift. Their lengths litter the lowest four bits, which no pending bit reaches.
+func (w *stream) putCodes(literals []byte, raised *[256]uint64) {
+	word, n := w.pending<<(64-w.numPending), w.numPending // only the lowest byte of n counts
+	out, size := w.room(len(literals)*maxCodeBits/8+1), uint64(0)
+	put := func(literal byte) {
+		c := raised[literal]
+		word = word>>(c&63) | c
+		n += c
 	}
-	w.pending, w.numPending = pending, n
-	w.size = size
+	flush := func() {
+		*(*uint64)(unsafe.Add(out, size)) = word >> (-n & 63)
+		size += n >> 3 & 7
+		n &= 7
+	}
+	for at := len(literals) - 2*group; at >= 0; at -= 2 * group {
+		some := (*[2 * group]byte)(unsafe.Pointer(&literals[at]))
+		put(some[7])
+		put(some[6])
+		put(some[5])
+		put(some[4])
+		flush()
+		put(some[3])
+		put(some[2])
+		put(some[1])
+		put(some[0])
+		flush()
+	}
+	w.pending, w.numPending = word>>(64-n), n
+	w.size += int(size)
 }

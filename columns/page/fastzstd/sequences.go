@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/sluice-engine/sluice/columns/page/lz"
 )
@@ -164,16 +165,57 @@ func (w *stream) close() []byte {
 	return w.buf[:w.size+int(w.numPending+7)/8]
 }
 
-// putSequences writes sequences, beginning with the last.
+// room returns the address of the next byte. It checks that n bytes and a word fit, so that a loop need not.
+func (w *stream) room(n int) unsafe.Pointer { return unsafe.Pointer(&w.buf[w.size:][:n+8][0]) }
+
+// lowest has the masks of the lowest bits, by their number.
+var lowest = func() (masks [256]uint32) {
+	for n := range masks {
+		masks[n] = 1<<n - 1
+	}
+	return masks
+}()
+
+// putSequences writes sequences, beginning with the last. The pending bits are local variables, so that they stay in
+// registers.
 func (w *stream) putSequences(sequences []sequence, tables *[numFields]table) {
+	pending, numPending := w.pending, w.numPending
+	begin := w.room(len(sequences) * maxSequenceBytes)
+	out, states := begin, w.states
+	put := func(value uint32, n uint8) {
+		pending |= uint64(value&lowest[n]) << (numPending & 63)
+		numPending += uint64(n)
+	}
+	flush := func() {
+		*(*uint64)(out) = pending
+		out = unsafe.Add(out, numPending/8)
+		pending >>= numPending & 56
+		numPending %= 8
+	}
+	putSymbol := func(field int, value uint32) (extraBits uint8) {
+		t, state := &tables[field], states[field]
+		c := &t.symbols[value%maxSymbols]
+		n := uint8((state + c.deltaBits) >> 16)
+		states[field] = uint32(t.states[(state>>(n&31)+uint32(c.deltaState))%maxStates])
+		put(state, n)
+		return c.extraBits
+	}
 	for i := len(sequences) - 1; i >= 0; i-- {
 		s := &sequences[i]
-		w.putSymbol(offsetField, &tables[offsetField], s[offsetField])
-		w.putSymbol(lengthField, &tables[lengthField], s[lengthField])
-		w.putSymbol(literalsField, &tables[literalsField], s[literalsField])
-		w.flush()
-		w.putExtraBits(s)
+		offsetBits := putSymbol(offsetField, s[offsetField])
+		lengthBits := putSymbol(lengthField, s[lengthField])
+		literalsBits := putSymbol(literalsField, s[literalsField])
+		if numPending+uint64(offsetBits+lengthBits+literalsBits) >= 64 {
+			flush()
+		}
+		put(s[literalsField]>>8, literalsBits)
+		put(s[lengthField]>>8, lengthBits)
+		put(s[offsetField]>>8, offsetBits)
+		flush()
 	}
+	w.pending, w.numPending = pending, numPending
+	w.states = states
+	w.size += int(uintptr(out) - uintptr(begin))
 }
 
 // putSymbol changes the state of a field to one of its symbol, and writes the bits that lead a decoder back.

@@ -6,9 +6,9 @@
 package lz
 
 import (
-	"encoding/binary"
 	"iter"
 	"math/bits"
+	"unsafe"
 )
 
 // MaxBytes is the size of a block of zstd. No match continues in the next block.
@@ -123,8 +123,9 @@ func (f *Finder) find(src []byte, from int, s Search, shift int, assembly bool) 
 	return f.matches[:n]
 }
 
-func load64(b []byte, at int) uint64 { return binary.LittleEndian.Uint64(b[at : at+8]) }
-func load32(b []byte, at int) uint32 { return binary.LittleEndian.Uint32(b[at : at+4]) }
+// These loads check no bounds. The margins keep them inside the input, which a test places next to unreadable memory.
+func load64(b unsafe.Pointer, at int) uint64 { return *(*uint64)(unsafe.Add(b, at)) }
+func load32(b unsafe.Pointer, at int) uint32 { return *(*uint32)(unsafe.Add(b, at)) }
 
 // search probes the positions from at to last, in a block that begins at end. It returns the number of matches, and the
 // position after the last one.
@@ -132,7 +133,7 @@ func load32(b []byte, at int) uint32 { return binary.LittleEndian.Uint32(b[at : 
 // A probe tries two entries of the table, and the offset of the previous match, which is the distance of equal parts in
 // values of one length. After a match, the other one of the last two offsets is tried.
 func (f *Finder) search(src []byte, factor uint64, shift, at, end, last int) (n, _ int) {
-	b := src[before:]
+	b := unsafe.Pointer(&src[before])
 	slot := func(bytes uint64) *uint32 { return &f.table[(bytes*factor)>>(shift&63)%(1<<maxTableBits)] }
 	offset, other := 1, 1
 	for at <= last {
@@ -153,8 +154,7 @@ func (f *Finder) search(src []byte, factor uint64, shift, at, end, last int) (n,
 			at += step + (at-end)>>skipBits
 			continue
 		}
-		// In src, at is the position of the bytes before the match.
-		start := max(at-bits.LeadingZeros64(load64(src, at)^load64(src, at-offset))/8, end)
+		start := max(at-bits.LeadingZeros64(load64(b, at-before)^load64(b, at-before-offset))/8, end)
 		for {
 			at = matchEnd(b, at, offset, last)
 			f.matches[n] = Match{Literals: uint32(start - end), Length: uint32(at - start), Offset: uint32(offset)}
@@ -170,7 +170,7 @@ func (f *Finder) search(src []byte, factor uint64, shift, at, end, last int) (n,
 }
 
 // matchEnd returns the position at which a match ends. No stride but the first begins after last.
-func matchEnd(b []byte, at, offset, last int) int {
+func matchEnd(b unsafe.Pointer, at, offset, last int) int {
 	for {
 		for next := at + stride; at < next; at += 8 {
 			if different := load64(b, at) ^ load64(b, at-offset); different != 0 {

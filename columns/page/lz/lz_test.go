@@ -9,8 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/sluice-engine/sluice/columns/kernel/kerneltest"
 	"github.com/sluice-engine/sluice/columns/page/lz"
 	"github.com/sluice-engine/sluice/columns/page/lz/lztest"
 )
@@ -61,25 +60,10 @@ func checkSearch(t *testing.T, f *lz.Finder, src []byte, s lz.Search) (matched i
 	return matched
 }
 
-// guarded returns memory for a page between two areas that cannot be read.
-func guarded(t *testing.T) []byte {
-	guard := unix.Getpagesize()
-	all, err := unix.Mmap(-1, 0, 3*lz.MaxBytes+2*guard, unix.PROT_NONE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = unix.Munmap(all) })
-	inner := all[guard : guard+3*lz.MaxBytes]
-	if err := unix.Mprotect(inner, unix.PROT_READ|unix.PROT_WRITE); err != nil {
-		t.Fatal(err)
-	}
-	return inner
-}
-
 func TestMatchesAreTrueAndNoOtherByteIsRead(t *testing.T) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	r, f := rand.New(rand.NewPCG(1, 2)), new(lz.Finder)
-	memory := guarded(t)
+	memory := kerneltest.Guarded(t, 3*lz.MaxBytes)
 	for i := range 100 {
 		src, _ := lztest.Page(r, lztest.Size(r))
 		if i%4 == 0 && len(src) > 0 { // several blocks, of which the last may be shorter than the margins

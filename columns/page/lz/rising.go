@@ -3,6 +3,7 @@ package lz
 import (
 	"encoding/binary"
 	"math/bits"
+	"unsafe"
 )
 
 // findRising returns the matches of src[from:] for Rising. from is a multiple of eight.
@@ -10,7 +11,7 @@ func (f *Finder) findRising(src []byte, from int) []Match {
 	const size = 8
 	n, end := 0, from
 	for at := max(from, size); at+size <= len(src); at += size {
-		both := src[at-size : at+size]
+		both := unsafe.Pointer(&src[at-size])
 		length := bits.LeadingZeros64(load64(both, 0)^load64(both, size)) / 8
 		literals := at + size - length - end
 		switch {

@@ -1,6 +1,9 @@
 package lz
 
-import "math/bits"
+import (
+	"math/bits"
+	"unsafe"
+)
 
 const (
 	// eightBytes makes the hash of eight bytes.
@@ -14,7 +17,7 @@ const (
 // searchTwice is search with two tables. The latest occurrence of a frequent word is seldom the one that continues
 // longest, so a match of eight bytes is preferred, even if it begins one byte later.
 func (f *Finder) searchTwice(src []byte, at, end, last int) (n, _ int) {
-	b := src[before:]
+	b := unsafe.Pointer(&src[before])
 	// Each of these enters a position, and returns the one that it replaces.
 	enterLong := func(at int) int { return exchange(&f.long[load64(b, at)*eightBytes>>(64-maxTableBits)], at) }
 	enterShort := func(at int) int { return exchange(&f.table[load64(b, at)*fiveBytes>>(64-shortTableBits)], at) }
@@ -36,7 +39,7 @@ func (f *Finder) searchTwice(src []byte, at, end, last int) (n, _ int) {
 			at += 1 + (at-end)>>slowSkipBits
 			continue
 		}
-		start := max(at-bits.LeadingZeros64(load64(src, at)^load64(src, at-offset))/8, end)
+		start := max(at-bits.LeadingZeros64(load64(b, at-before)^load64(b, at-before-offset))/8, end)
 		for {
 			probed := at
 			at = matchEnd(b, at, offset, last)

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 	"sync"
+	"unsafe"
 )
 
 // Ids such as user123456 begin alike, and end with a few bytes that differ. A search probes each of these bytes, and
@@ -80,14 +81,17 @@ func appendLiterals(dst, src []byte) []byte {
 // copyPrefixes appends the values that begin from at to last, and returns the position of the next one. It stops at a
 // value that is larger than maxPrefixed.
 func (p *prefixes) copyPrefixes(dst, src []byte, at, last, tail int) ([]byte, int) {
+	written := len(dst)
+	dst = dst[:cap(dst)]
 	for at <= last {
-		length := binary.LittleEndian.Uint32(src[at:])
+		value := unsafe.Pointer(&src[at]) // the margins keep all loads inside src
+		length := *(*uint32)(value)
 		if length > maxPrefixed-4 {
 			break
 		}
 		size := 4 + int(length)
 		slot := func(tail int) *uint32 {
-			key := binary.LittleEndian.Uint64(src[at+size-tail-8:]) + uint64(size)
+			key := load(value, size-tail-8) + uint64(size)
 			return &p.byKey[key*prefixFactor>>(64-prefixBits)]
 		}
 		longSlot, shortSlot := slot(tail), slot(tail+1)
@@ -98,39 +102,42 @@ func (p *prefixes) copyPrefixes(dst, src []byte, at, last, tail int) ([]byte, in
 		*longSlot, *shortSlot = here, here
 		p.bySize[size] = here
 
-		offset, n := short, shared(src[at:], src[at-short:], size)
-		if more := shared(src[at:], src[at-long:], size); more > n {
-			offset, n = long, more
+		n, more := shared(value, short, size), shared(value, long, size)
+		offset := short
+		if more > n {
+			offset = long
 		}
+		n = max(n, more)
 		if n >= 4 {
-			dst = append(dst, byte(copy2|(n-1)<<2), byte(offset), byte(offset>>8))
+			binary.LittleEndian.PutUint32(dst[written:written+4], uint32(copy2|(n-1)<<2|offset<<8))
+			written += 3
 		} else {
 			n = 0
 		}
 		if n < size { // the compiler copies 16 bytes without a call
-			rest := dst[len(dst):][:1+maxPrefixed]
+			rest := (*[1 + maxPrefixed]byte)(dst[written : written+1+maxPrefixed])
 			rest[0] = byte(size-n-1) << 2
-			*(*[16]byte)(rest[1:]) = *(*[16]byte)(src[at+n:])
-			*(*[16]byte)(rest[17:]) = *(*[16]byte)(src[at+n+16:])
-			dst = dst[:len(dst)+1+size-n]
+			*(*[16]byte)(rest[1:]) = *(*[16]byte)(unsafe.Add(value, n))
+			*(*[16]byte)(rest[17:]) = *(*[16]byte)(unsafe.Add(value, n+16))
+			written += 1 + size - n
 		}
 		at += size
 	}
-	return dst, at
+	return dst[:written], at
 }
 
-// reachable returns an offset if a copy can have it, and otherwise another one.
+func load(p unsafe.Pointer, at int) uint64 { return *(*uint64)(unsafe.Add(p, at)) }
+
+// reachable returns an offset if a copy can have it, and otherwise another one. The compiler would translate a
+// condition to a branch, because a load depends on it, and that branch is mispredicted.
 func reachable(offset uint32, other int) int {
-	if offset < reach {
-		return int(offset)
-	}
-	return other
+	return other ^ (other^int(offset))&((int(offset)-reach)>>63)
 }
 
-// shared returns the length of the common prefix, up to size. It reads whole words.
-func shared(a, b []byte, size int) int {
+// shared returns how many bytes of a value, up to size, equal those at an offset before it. It reads whole words.
+func shared(value unsafe.Pointer, offset, size int) int {
 	for n := 0; n < size; n += 8 {
-		if different := binary.LittleEndian.Uint64(a[n:]) ^ binary.LittleEndian.Uint64(b[n:]); different != 0 {
+		if different := load(value, n) ^ load(value, n-offset); different != 0 {
 			return min(n+bits.TrailingZeros64(different)/8, size)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 
 	google "github.com/golang/snappy"
 	"github.com/klauspost/compress/s2"
+
+	"github.com/sluice-engine/sluice/columns/kernel/kerneltest"
 )
 
 func arraysOf(size int, value func() string) (b []byte) {
@@ -36,12 +38,14 @@ func checkPrefixed(t *testing.T, src []byte, tail int) (size int) {
 
 func TestPrefixesOfAnyLengthAreDecoded(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 300 {
+	memory := kerneltest.Guarded(t, 1<<19)
+	for round := range 300 {
 		longest, ids := 1+r.IntN(1<<r.IntN(8)), 1+r.IntN(1<<r.IntN(24))
 		src := arraysOf(r.IntN(1<<r.IntN(19)), func() string {
 			v := strings.Repeat("p", r.IntN(longest)) + fmt.Sprint(r.IntN(ids))
 			return v[:min(len(v), r.IntN(2*longest))]
 		})
+		src = append(memory[round%2*(len(memory)-len(src)):][:0], src...) // at one end of the readable memory
 		checkPrefixed(t, src, r.IntN(MaxTail+1))
 	}
 }

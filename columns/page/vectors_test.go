@@ -1,28 +1,30 @@
-//go:build !sluice_noasm
-
 package page
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/sluice-engine/sluice/columns/kernel"
+	"github.com/sluice-engine/sluice/columns/kernel/kerneltest"
 )
 
+// switches enable the assembly of this build, the widest instructions first.
+var switches []*bool
+
 // withAndWithoutLanes runs a test with the vector instructions of this processor, and without them.
-func withAndWithoutLanes(t *testing.T, test func(rng *rand.Rand)) {
-	t.Helper()
-	defer func(wide, narrow bool) { lanes, vectors = wide, narrow }(lanes, vectors)
-	for _, has := range [][2]bool{{false, false}, {false, vectors}, {lanes, vectors}} {
-		lanes, vectors = has[0], has[1]
-		test(rand.New(rand.NewPCG(1, 2)))
+func withAndWithoutLanes(t *testing.T, test func(t *testing.T, rng *rand.Rand)) {
+	for off := range len(switches) + 1 {
+		t.Run(fmt.Sprint(off, " switches off"), func(t *testing.T) {
+			kerneltest.Without(switches[:off], func() { test(t, rand.New(rand.NewPCG(1, 2))) })
+		})
 	}
 }
 
 func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
-	withAndWithoutLanes(t, func(rng *rand.Rand) {
+	withAndWithoutLanes(t, func(t *testing.T, rng *rand.Rand) {
 		for range 2000 {
 			width := []int{1, 4, 8, 12}[rng.IntN(4)]
 			nulls := rng.Float64()
@@ -47,14 +49,14 @@ func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
 			copy(end, packed)
 			expand(inPlace, end, width, def, 2)
 			if !bytes.Equal(apart, want) || !bytes.Equal(inPlace, want) {
-				t.Fatalf("lanes %t, width %d, levels %v:\n%v, in place\n%v, want\n%v", lanes, width, def, apart, inPlace, want)
+				t.Fatalf("width %d, levels %v:\n%v, in place\n%v, want\n%v", width, def, apart, inPlace, want)
 			}
 		}
 	})
 }
 
 func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
-	withAndWithoutLanes(t, func(rng *rand.Rand) {
+	withAndWithoutLanes(t, func(t *testing.T, rng *rand.Rand) {
 		for width := 1; width <= 32; width++ {
 			for n := 1; n < 400; n += 1 + n/70*13 {
 				vals := make([]uint32, n)
@@ -80,9 +82,32 @@ func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
 				got := make([]uint32, n)
 				unpack(got, slices.Clip(want[:(n*width+7)/8]), width)
 				if !slices.Equal(got, vals) {
-					t.Fatalf("lanes %t, %d values of %d bits: unpacked as %v, want %v", lanes, n, width, got, vals)
+					t.Fatalf("%d values of %d bits: unpacked as %v, want %v", n, width, got, vals)
 				}
 			}
 		}
 	})
 }
+
+// widthFor varies the width with the number of codes. The benchmarks get 12 bits.
+func widthFor(n int) int { return 1 + (n+7)%31 }
+
+var kernels = map[string]kerneltest.Kernel{
+	"unpack": func(in *kerneltest.Input, n int) (func(), any) {
+		width := widthFor(n)
+		dst, src := kerneltest.Numbers[uint32](in, n), kerneltest.Numbers[byte](in, (n*width+7)/8)
+		return func() { unpack(dst, src, width) }, dst
+	},
+	"pack": func(in *kerneltest.Input, n int) (func(), any) {
+		width, codes := widthFor(n), kerneltest.Numbers[uint32](in, n)
+		for i := range codes {
+			codes[i] >>= 32 - width
+		}
+		dst := kerneltest.Numbers[byte](in, len(appendPacked(nil, codes, width))+packedSlack)
+		return func() { dst = appendPacked(dst[:0], codes, width) }, &dst
+	},
+}
+
+func TestKernelsEqualGoAtTheEndsOfMemory(t *testing.T) { kerneltest.Compare(t, kernels, switches...) }
+
+func BenchmarkKernels(b *testing.B) { kerneltest.Measure(b, kernels, switches...) }

@@ -1,15 +1,16 @@
-//go:build !sluice_noasm
+//go:build (amd64 || arm64) && !sluice_noasm
 
 package kernel
 
 import (
+	"runtime"
 	"unsafe"
 
 	"golang.org/x/sys/cpu"
 )
 
-// vectors reports whether the processor has AVX2.
-var vectors = cpu.X86.HasAVX2
+// vectors reports whether the processor has AVX2 or NEON. Every arm64 has NEON.
+var vectors = cpu.X86.HasAVX2 || runtime.GOARCH == "arm64"
 
 // In these functions n is a positive multiple of 16.
 
@@ -24,9 +25,6 @@ func widen16(dst *uint32, src *byte, n int)
 
 //go:noescape
 func clearAbsent32(codes *uint32, def *uint8, n int, maxDef uint8)
-
-//go:noescape
-func setAbsent64(words *uint64, def *uint8, n int, to uint64, maxDef uint8)
 
 // first returns how many of n elements the vector instructions process. The functions below return that number.
 func first(n int) int {
@@ -66,27 +64,14 @@ func clearAbsentFirst(codes []uint32, def []uint8, maxDef uint8) int {
 	return n
 }
 
-func setAbsentFirst(words []uint64, def []uint8, maxDef uint8, to uint64) int {
-	n := first(len(words))
-	if n > 0 {
-		setAbsent64(&words[0], &def[0], n, to, maxDef)
-	}
-	return n
-}
-
-// gatheredAhead is how many values before its turn a value is prefetched. In a sort each is in another cache line.
-const gatheredAhead = 128
-
-// gatherWide reads gatheredAhead more indices than n.
+// equalVectors returns the size of the first whole units of 32 bytes that consist of one word.
 //
 //go:noescape
-func gatherWide(dst, src *Wide, indices *uint32, n int)
+func equalVectors(b []byte, word uint64) int
 
-func gatherWideFirst(dst, src []Wide, indices []uint32) int {
-	n := first(len(indices) - gatheredAhead)
-	if n <= 0 || len(dst) < n || int(Max(indices)) >= len(src) {
+func equalFirst(b []byte, word uint64) int {
+	if !vectors {
 		return 0
 	}
-	gatherWide(&dst[0], &src[0], &indices[0], n)
-	return n
+	return equalVectors(b, word)
 }

@@ -1,0 +1,5 @@
+//go:build !sluice_noasm
+
+package page
+
+func init() { switches = []*bool{&lanes, &vectors} }
