@@ -60,7 +60,7 @@ func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 		if end < 0 || end-k.Length > maxBytes {
 			break
 		}
-		if k.gaps == nil && hasVectors && len(k.nested) == 0 {
+		if k.gaps == nil && len(k.nested) == 0 {
 			k.gaps = gapsOf(root, b[k.Length:end])
 		}
 		k.Length = end

@@ -6,7 +6,7 @@ import (
 )
 
 // Most programs write the same fields in the same order in each line. So the text between two values is known, and one
-// comparison of vectors replaces the search for a name. Other lines, and all on other processors, go to block.object.
+// comparison replaces the search for a name. Other lines go to block.object.
 
 // maxGap is the length of the longest text between two values.
 const maxGap = 32
@@ -14,6 +14,7 @@ const maxGap = 32
 // gap is the text before a value, or after the last one.
 type gap struct {
 	text   [maxGap]byte
+	used   [maxGap]byte // 0xff for each byte of the text
 	length uint32
 	mask   uint32 // has a bit for each byte of the text
 	takes  uint32 // the kinds of values that may follow; 0 at the end of the line
@@ -52,6 +53,7 @@ func gapsOf(root *node, example []byte) (gaps []gap) {
 func newGap(text string, takes uint32) gap {
 	g := gap{length: uint32(len(text)), mask: 1<<len(text) - 1, takes: takes}
 	copy(g.text[:], text)
+	copy(g.used[:], bytes.Repeat([]byte{0xff}, len(text)))
 	return g
 }
 
@@ -80,7 +82,7 @@ func (k *block) uniform(owned, rows int) bool {
 	}
 	k.List = slices.Grow(k.List, k.Width)
 	free := k.List[len(k.List):cap(k.List)]
-	n, end := uniformLines(&free[0], &k.gaps[0], k.Text, k.Length, owned, min(rows-k.Rows, len(free)/k.Width))
+	n, end := uniformLines(free, k.gaps, k.Text, k.Length, owned, min(rows-k.Rows, len(free)/k.Width))
 	k.pause.Record(n > 0)
 	k.List = k.List[:len(k.List)+n*k.Width]
 	k.keepUniformCells(free[:n*k.Width])

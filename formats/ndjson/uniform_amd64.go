@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textcolumn"
 )
 
-// hasVectors reports whether the processor has the instructions of uniformLines.
+// hasVectors reports whether the processor has the instructions of uniformVectors.
 var hasVectors = cpu.X86.HasAVX2 && cpu.X86.HasBMI1 && cpu.X86.HasBMI2
 
 // The sizes of fields in textcolumn have these flags.
@@ -19,9 +19,14 @@ const (
 	nullField   = 1 << 31
 )
 
-// uniformLines stores the fields of the lines from b[at] on, at most rows, that begin before the position owned. It
-// stops at a line with other gaps, an escape, an exponent or a nested value, and near the end of b. It returns the
-// number of lines and their end.
+// uniformVectors is uniformGeneric with AVX2.
 //
 //go:noescape
-func uniformLines(list *textcolumn.Field, gaps *gap, b []byte, at, owned, rows int) (n, end int)
+func uniformVectors(list *textcolumn.Field, gaps *gap, b []byte, at, owned, rows int) (n, end int)
+
+func uniformLines(list []textcolumn.Field, gaps []gap, b []byte, at, owned, rows int) (n, end int) {
+	if !hasVectors {
+		return uniformGeneric(list, gaps, b, at, owned, rows)
+	}
+	return uniformVectors(&list[0], &gaps[0], b, at, owned, rows)
+}

@@ -17,8 +17,8 @@
 	VMOVD        AX, X      \
 	VPBROADCASTB X, Y
 
-// func uniformLines(list *textcolumn.Field, gaps *gap, b []byte, at, owned, rows int) (n, end int)
-TEXT ·uniformLines(SB), NOSPLIT, $0-80
+// func uniformVectors(list *textcolumn.Field, gaps *gap, b []byte, at, owned, rows int) (n, end int)
+TEXT ·uniformVectors(SB), NOSPLIT, $0-80
 	MOVQ list+0(FP), LIST
 	MOVQ b_base+16(FP), BASE
 	MOVQ b_len+24(FP), LAST

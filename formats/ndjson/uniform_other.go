@@ -4,6 +4,6 @@ package ndjson
 
 import "github.com/sluice-engine/sluice/formats/text/textcolumn"
 
-const hasVectors = false
-
-func uniformLines(_ *textcolumn.Field, _ *gap, _ []byte, at, _, _ int) (n, end int) { return 0, at }
+func uniformLines(list []textcolumn.Field, gaps []gap, b []byte, at, owned, rows int) (n, end int) {
+	return uniformGeneric(list, gaps, b, at, owned, rows)
+}

@@ -40,8 +40,9 @@ func TestUniformLinesAreDividedLikeOthers(t *testing.T) {
 			b = fmt.Appendf(b, form, values...)
 		}
 		if rng.IntN(4) == 0 {
-			b[rng.IntN(len(b))] = 'x'
+			b[rng.IntN(len(b))] = byte(rng.Uint32())
 		}
+		b = slices.Clip(b[:len(b)-rng.IntN(2)*rng.IntN(len(b))])
 		got := block{scan: scanner{maxNesting: 9, nan: true}}
 		want := block{scan: got.scan, gaps: []gap{}}
 		owned, rows := 1+rng.IntN(2*len(b)), 1+rng.IntN(20)

@@ -117,10 +117,16 @@ func (z *Reader) symbols() error {
 func (z *Reader) portableSymbols(last int) (stop entry) {
 	b, end := z.buffers, 8*z.end
 	pos, at := z.pos, z.written
+	load := func() uint64 { return binary.LittleEndian.Uint64(b.in[pos>>3:pos>>3+8]) >> (pos & 7) }
+	// The bits that the previous symbol has left select the next entry, so the look-up does not wait for a load.
+	left := load()
 	for pos <= last && at < z.limit {
-		word := binary.LittleEndian.Uint64(b.in[pos>>3:]) >> (pos & 7)
-		e := b.literals.find(word, literalBits)
+		e, word := b.literals[left%(1<<literalBits)], load()
+		if e&isLink != 0 {
+			e = b.literals.find(word, literalBits)
+		}
 		pos += e.bits()
+		left = word >> e.bits()
 		if e&isLiteral != 0 && pos <= end {
 			b.out[at] = e.literal()
 			at++
@@ -131,16 +137,19 @@ func (z *Reader) portableSymbols(last int) (stop entry) {
 			break
 		}
 		length := e.value(word)
-		word >>= e.bits()
-		e = b.distances.find(word, distanceBits)
+		e, word = b.distances[left%(1<<distanceBits)], load()
+		if e&isLink != 0 {
+			e = b.distances.find(word, distanceBits)
+		}
 		pos += e.bits()
+		left = word >> e.bits()
 		from := at - e.value(word)
 		if e&isInvalid != 0 || from < z.first || pos > end {
 			stop = isInvalid
 			break
 		}
-		if length <= 16 && at-from >= 16 {
-			*(*[16]byte)(b.out[at:]) = [16]byte(b.out[from:])
+		if length <= 16 && at-from >= length {
+			*(*[16]byte)(b.out[at : at+16]) = [16]byte(b.out[from : from+16])
 			at += length
 			continue
 		}

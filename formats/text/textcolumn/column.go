@@ -30,7 +30,7 @@ type Column struct {
 	nullsFirst bool // a text of Nulls can also be a value, so it is compared before parsing
 }
 
-// manyValues converts a field of some records to 8 bytes each, with vector instructions. It begins with f.List[first],
+// manyValues converts a field of some records to 8 bytes each, in one short loop. It begins with f.List[first],
 // and stops when out is full or at a text of another form. It returns the number of values. out is not empty.
 type manyValues func(out []byte, f *Fields, first int) int
 

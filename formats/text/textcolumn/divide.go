@@ -2,9 +2,10 @@ package textcolumn
 
 import (
 	"bytes"
-	"encoding/binary"
 	"math/bits"
 	"slices"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // Count returns the number of marks.
@@ -82,22 +83,45 @@ func (s *Separators) Find(b []byte, chars [3]byte) {
 
 // separateGeneric is separate for all processors. b has 64 bytes for each word of ends.
 func separateGeneric(ends, quotes Marks, b []byte, chars *[3]byte) (lines int, ascii bool) {
-	const gather = 0x0002040810204081 // moves the highest bits of all bytes to the last byte
-	// equal returns the highest bit of each byte that is a character.
-	equal := func(x uint64, c byte) uint64 {
-		x ^= ones * uint64(c)
-		return ^(x&^highs + ones*0x7f | x) & highs
-	}
+	b = b[:64*len(ends)]
+	blocks := kernel.Values[[8]uint64](b)
+	delimiter, newline := ones*uint64(chars[0]), ones*uint64(chars[1])
 	all := uint64(0)
-	for i := range ends {
-		var e, q uint64
-		for j := 0; j < 64; j += 8 {
-			x := binary.LittleEndian.Uint64(b[i*64+j:])
-			all |= x
-			e |= (equal(x, chars[0]) | equal(x, chars[1])) * gather >> 56 << j
-			q |= equal(x, chars[2]) * gather >> 56 << j
+	for i := range blocks {
+		block, others := &blocks[i], uint64(0)
+		for j := 0; j < len(block); j += 2 {
+			x, y := block[j], block[j+1]
+			all |= x | y
+			others = shiftIn(others, nonzero(x^delimiter)&nonzero(x^newline))
+			others = shiftIn(others, nonzero(y^delimiter)&nonzero(y^newline))
 		}
-		ends[i], quotes[i] = e, q
+		ends[i] = ^others
 	}
-	return bytes.Count(b[:64*len(ends)], chars[1:2]), all&highs == 0
+	if bytes.IndexByte(b, chars[2]) < 0 {
+		clear(quotes[:len(ends)])
+	} else {
+		markOne(quotes, blocks, chars[2])
+	}
+	return bytes.Count(b, chars[1:2]), all&highs == 0
+}
+
+// markOne marks one character.
+func markOne(m Marks, blocks [][8]uint64, c byte) {
+	wanted := ones * uint64(c)
+	for i := range blocks {
+		block, others := &blocks[i], uint64(0)
+		for j := 0; j < len(block); j += 2 {
+			others = shiftIn(shiftIn(others, nonzero(block[j]^wanted)), nonzero(block[j+1]^wanted))
+		}
+		m[i] = ^others
+	}
+}
+
+// nonzero sets the highest bit of each byte that is not 0. The other bits have no meaning.
+func nonzero(x uint64) uint64 { return x&^highs + ones*0x7f | x }
+
+// shiftIn shifts the highest bits of the bytes of x into marks, from above.
+func shiftIn(marks, x uint64) uint64 {
+	const gather = 0x0002040810204081 // moves these bits to the last byte
+	return marks>>8 | x&highs*gather&(0xff<<56)
 }

@@ -130,11 +130,10 @@ const zeros = 0x3030303030303030
 // digits8 returns the value of eight digits in the order of a text. ok is false if one of them is no digit.
 func digits8(x uint64) (v uint64, ok bool) {
 	x ^= zeros
-	if (x+0x7676767676767676|x)&highs != 0 {
+	if noDigits(x) != 0 {
 		return 0, false
 	}
-	x = x*10 + x>>8
-	return (x&0x000000ff000000ff*0x000f424000000064 + x>>16&0x000000ff000000ff*0x0000271000000001) >> 32, true
+	return joinDigits(x), true
 }
 
 // ShortNumbers counts the records, from f.List[first] on, whose field is a number of at most 8 bytes without a sign or

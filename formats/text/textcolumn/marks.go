@@ -59,13 +59,13 @@ func markGeneric(m []uint64, b []byte, chars [4]byte, low byte) (high byte) {
 	}
 	all := uint64(0)
 	for i := range m {
-		block := b[i*64 : i*64+64]
-		bits := uint64(0)
-		for j := 0; j < 64; j += 8 {
-			x := binary.LittleEndian.Uint64(block[j:])
-			all |= x
-			bits |= uint64(marked[byte(x)]|marked[byte(x>>8)]<<1|marked[byte(x>>16)]<<2|marked[byte(x>>24)]<<3|
-				marked[byte(x>>32)]<<4|marked[byte(x>>40)]<<5|marked[byte(x>>48)]<<6|marked[byte(x>>56)]<<7) << j
+		block, bits := (*[64]byte)(b[i*64:]), uint64(0)
+		for j := 56; j >= 0; j -= 8 {
+			c := (*[8]byte)(block[j:])
+			all |= binary.LittleEndian.Uint64(c[:])
+			first := marked[c[0]] + 2*marked[c[1]] + 4*(marked[c[2]]+2*marked[c[3]])
+			second := marked[c[4]] + 2*marked[c[5]] + 4*(marked[c[6]]+2*marked[c[7]])
+			bits = bits<<8 | uint64(first|second<<4)
 		}
 		m[i] = bits
 	}

@@ -43,16 +43,3 @@ func TestMark(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkMark(b *testing.B) {
-	text := make([]byte, 64<<10)
-	m := make(Marks, 1024)
-	for name, f := range map[string]func([]uint64, []byte, [4]byte, byte) byte{"generic": markGeneric, "processor": mark} {
-		b.Run(name, func(b *testing.B) {
-			b.SetBytes(int64(len(text)))
-			for b.Loop() {
-				f(m, text, [4]byte{',', '\n', '"', '"'}, 0)
-			}
-		})
-	}
-}

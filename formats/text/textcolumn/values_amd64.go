@@ -11,18 +11,6 @@ import (
 // assembly reports whether the processor has the instructions of the functions in this file.
 var assembly = cpu.X86.HasAVX2 && cpu.X86.HasBMI1
 
-// separateVectors is separateGeneric for at least one word.
-//
-//go:noescape
-func separateVectors(ends, quotes Marks, b []byte, chars *[3]byte) (lines int, ascii bool)
-
-func separate(ends, quotes Marks, b []byte, chars *[3]byte) (lines int, ascii bool) {
-	if !assembly || len(ends) == 0 {
-		return separateGeneric(ends, quotes, b, chars)
-	}
-	return separateVectors(ends, quotes, b, chars)
-}
-
 // divideWords is divideGeneric for n words; n is positive. It writes up to spareFields further fields.
 //
 //go:noescape
@@ -91,10 +79,9 @@ func floatVectors(out []byte, f *Fields, first int, t *numberTables) int
 //go:noescape
 func textVectors(data []byte, pos []uint32, f *Fields, first, least int) (n, size int)
 
-// manyInts is the manyValues for up to 16 digits with an optional minus and no unnecessary zero.
 func manyInts(out []byte, f *Fields, first int) int {
 	if !assembly {
-		return 0
+		return intsGeneric(out, f, first)
 	}
 	n := shortInts(out, f, first, &tables)
 	if 8*n < len(out) {
@@ -103,11 +90,9 @@ func manyInts(out []byte, f *Fields, first int) int {
 	return n
 }
 
-// manyFloats is like manyInts for 15 bytes, of which one can be a point between digits. The digits and the power of ten
-// are exact as doubles, so their quotient is the nearest double.
 func manyFloats(out []byte, f *Fields, first int) int {
 	if !assembly {
-		return 0
+		return floatsGeneric(out, f, first)
 	}
 	n := shortFloats(out, f, first, &tables)
 	if 8*n < len(out) {
@@ -116,12 +101,9 @@ func manyFloats(out []byte, f *Fields, first int) int {
 	return n
 }
 
-// manyTexts appends a field of some records to data, within its capacity, and sets their positions. It begins with
-// f.List[first], and stops at a field that is not in Text, is near its end, or has fewer than least bytes. It returns
-// the number of records and the new length of data.
 func manyTexts(data []byte, pos []uint32, f *Fields, first, least int) (n, size int) {
 	if !assembly {
-		return 0, len(data)
+		return textsGeneric(data, pos, f, first, least)
 	}
 	return textVectors(data, pos, f, first, least)
 }

@@ -1,5 +1,3 @@
-//go:build !sluice_noasm
-
 package textcolumn
 
 import (
@@ -8,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-engine/sluice/columns/kernel/kerneltest"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 )
 
@@ -23,7 +22,7 @@ func numberFields(rng *rand.Rand, most int, points bool) *Fields {
 			f.Text = append(f.Text, byte('0'+rng.IntN(10)))
 		}
 		if own := f.Text[from:]; points && rng.IntN(3) > 0 {
-			own[len(own)/2] = '.'
+			own[rng.IntN(len(own))] = '.'
 		}
 		if own := f.Text[from:]; rng.IntN(12) == 0 {
 			own[rng.IntN(len(own))] = "-..+ e/:\xb0\x00"[rng.IntN(10)]
@@ -37,16 +36,27 @@ func numberFields(rng *rand.Rand, most int, points bool) *Fields {
 	return f
 }
 
-func TestAssemblyConvertsLikeGo(t *testing.T) {
+// atEnd copies a text to the end of some memory.
+func atEnd(memory, text []byte) []byte { return append(memory[len(memory)-len(text):][:0], text...) }
+
+func TestManyNumbersEqualSingleOnes(t *testing.T) {
+	checkNumbers(t, manyInts, manyFloats)
+	checkNumbers(t, intsGeneric, floatsGeneric)
+}
+
+func checkNumbers(t *testing.T, ints, floats manyValues) {
+	t.Helper()
+	memory := kerneltest.Guarded(t, 64<<10)
 	rng := rand.New(rand.NewPCG(1, 2))
 	strict := &textvalue.Formats{Strict: true}
 	converted := 0
 	for round := range 4000 {
-		many, one := manyInts, int64s(textvalue.NewInt64s(strict))
+		many, one := ints, int64s(textvalue.NewInt64s(strict))
 		if round%2 == 0 {
-			many, one = manyFloats, float64s(textvalue.NewFloat64s(strict), true)
+			many, one = floats, float64s(textvalue.NewFloat64s(strict), true)
 		}
 		f := numberFields(rng, []int{7, 9, 18}[round%3], round%2 == 0)
+		f.Text = atEnd(memory, f.Text)
 		for row := range f.Rows() {
 			out := make([]byte, 8*(f.Rows()-row))
 			for i := range many(out, f, 2*row+1) {
@@ -58,18 +68,23 @@ func TestAssemblyConvertsLikeGo(t *testing.T) {
 			}
 		}
 	}
-	if assembly && converted < 100_000 {
+	if converted < 100_000 {
 		t.Errorf("only %d values were converted", converted)
 	}
 }
 
-func TestAssemblyCopiesTexts(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 4))
-	for range 1000 {
+func TestManyTextsAreCopied(t *testing.T) {
+	rng, memory := rand.New(rand.NewPCG(3, 4)), kerneltest.Guarded(t, 64<<10)
+	for round := range 2000 {
+		many := manyTexts
+		if round%2 == 0 {
+			many = textsGeneric
+		}
 		f := numberFields(rng, 80, false)
+		f.Text = atEnd(memory, f.Text)
 		room := rng.IntN(1000)
 		data, pos := make([]byte, room+64), make([]uint32, f.Rows())
-		n, size := manyTexts(data[:0:room], pos, f, 1, 1)
+		n, size := many(data[:0:room], pos, f, 1, 1)
 		var want []byte
 		for i := range n {
 			text := f.Bytes(f.List[2*i+1])
