@@ -105,10 +105,12 @@ test-kubernetes: build test-modules tool-helm ## Install the chart and the manif
 
 # The tag portable replaces the files _linux.go and _darwin.go by the files _portable.go.
 PORTABLE := -tags=$(TAGS),portable
-# On arm64 the Go versions of the loops with assembly for amd64 run.
+# The tag sluice_noasm replaces our assembly by its Go versions. The libraries keep theirs.
+NOASM := -tags=$(TAGS),sluice_noasm
 ASSEMBLY_PACKAGES = $(sort $(dir $(shell git ls-files '*_amd64.s' | sed 's,^,./,')))
+NEON_PACKAGES     = $(sort $(dir $(shell git ls-files '*_arm64.s' | sed 's,^,./,')))
 
-.PHONY: unit.platforms e2e.platforms unit-arm64
+.PHONY: unit.platforms e2e.platforms unit-arm64 unit-noasm bench-neon
 unit.platforms: test-tools
 	@echo 'running the unit tests with the portable files'
 	@$(call go-tests,unit,test platforms,$(PORTABLE))
@@ -121,6 +123,13 @@ e2e.platforms: test-modules test-tools tool-qemu
 unit-arm64: test-tools tool-qemu
 	@echo 'running the unit tests of the packages with assembly on linux/arm64'
 	@export GOARCH=arm64 && $(call go-tests,unit,test,-exec $(QEMU) -short,$(ASSEMBLY_PACKAGES))
+unit-noasm: test-tools
+	@echo 'running the unit tests of the packages with assembly, and of CSV, without the assembly'
+	@$(call go-tests,unit,test,$(NOASM),$(ASSEMBLY_PACKAGES) ./formats/csv)
+# Without -o, go test removes the names of the functions, which the trace needs.
+bench-neon: modules tool-qemu ## Count the instructions of the NEON kernels and of their Go versions, in an emulator
+	@go build -o $(BIN)/neon ./bench/neon
+	@GOARCH=arm64 go test -count=1 -v -o $(BIN)/arm64/ -exec '$(BIN)/neon $(QEMU)' $(NEON_PACKAGES)
 
 # ---- release
 
