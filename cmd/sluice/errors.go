@@ -67,8 +67,8 @@ func (a *app) exitCode(err error) int {
 // endedByInterrupt reports whether the signal caused the error, and not a failure before it.
 func endedByInterrupt(err error) bool {
 	var f *model.Failure
-	if errors.As(err, &f) {
-		return f.Reason == model.ReasonKilled
+	if errors.As(err, &f) { // a step that the signal has stopped gives its usual reason
+		return f.Reason == model.ReasonKilled || errors.Is(f, context.Canceled)
 	}
 	return errors.Is(err, context.Canceled)
 }

@@ -43,6 +43,8 @@ func TestExitCodes(t *testing.T) {
 		{"cancelled by somebody else", failure(model.ReasonKilled), false, 1},
 		{"cancelled by our signal", failure(model.ReasonKilled), true, 130},
 		{"stopped by our signal", fmt.Errorf("x: %w", context.Canceled), true, 130},
+		{"stopped while it looked at the output", model.AsFailure(context.Canceled, model.ReasonIO), true, 130},
+		{"failed, and then stopped", errors.Join(failure(model.ReasonInput), context.Canceled), true, 1},
 		{"failed, and a signal came", failure(model.ReasonInput), true, 1},
 		{"nobody answers", fmt.Errorf("x: %w", transport.ErrUnavailable), false, 1},
 	}
