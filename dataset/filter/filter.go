@@ -73,7 +73,8 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 			return nil, model.Failf(model.ReasonUser, "where: %w", err)
 		}
 		return nil, model.Failf(model.ReasonUser,
-			"where: column %q is a structure or a list: compare one of its fields, for example a.b", name)
+			"where: column %q is a structure or a list: compare one of its fields, for example a.b, "+
+				"or filter by a list with `sluice query`", name)
 	}
 	col := sc.Column(leaf)
 	if col.MaxRepetitionLevel() > 0 {

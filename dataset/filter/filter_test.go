@@ -152,6 +152,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		"n is 1":                         "NULL is expected",
 		"n not 1":                        "IN, BETWEEN or LIKE",
 		"n + 1 = 2":                      "a comparison",
+		"lower(name) = 'a'":              "cannot call a function",
+		"day > 2020-01-01":               `needs single quotes around it at "2020-01-01"`,
 		"n = m":                          "a value",
 		"day = '2021-02-30'":             "cannot be compared",
 		strings.Repeat("(", 200) + "n=1": "nested too deeply",

@@ -333,6 +333,9 @@ func (p *parser) operator() string {
 	case "==":
 		op = "="
 	}
+	if op == "(" && p.next.kind == tokenSign {
+		p.fail("a condition cannot call a function on a column, but `sluice query` can: a comparison is expected")
+	}
 	if _, ok := flipped[op]; !ok || p.next.kind != tokenSign {
 		p.fail("a comparison (=, <>, <, <=, >, >=, IN, BETWEEN, LIKE, IS NULL) is expected")
 	}
@@ -367,6 +370,11 @@ func (p *parser) value() literal {
 		p.fail("a value (a number, true, false, or a text in single quotes) is expected")
 	}
 	text, number := p.next.text, p.next.kind == tokenNumber
+	if rest := p.text[p.next.at:]; number && len(rest) >= len(time.DateOnly) {
+		if _, err := time.Parse(time.DateOnly, rest[:len(time.DateOnly)]); err == nil {
+			p.fail("a date or a time needs single quotes around it")
+		}
+	}
 	if p.next.kind == tokenWord {
 		text = strings.ToLower(text)
 		if text == "null" {
