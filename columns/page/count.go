@@ -1,7 +1,9 @@
 package page
 
 import (
+	"bufio"
 	"bytes"
+	"encoding/binary"
 
 	"github.com/sluice-engine/sluice/columns/page/snappy"
 	"github.com/sluice-engine/sluice/columns/vector"
@@ -76,4 +78,41 @@ func (d *Decoder) Repetitions(h *Header, stored Stored, n int, visit func(rep []
 	}
 	d.body = l.body
 	return err == nil, err
+}
+
+// Lengths calls visit with the size of each slot of a large page of byte arrays, in PLAIN form; a null has 0. It holds
+// no value in memory.
+func (d *Decoder) Lengths(h *Header, stored Stored, visit func(size int)) (err error) {
+	if err := d.OpenLarge(h, stored); err != nil {
+		return err
+	}
+	l := &d.long
+	values := bufio.NewReaderSize(l.stream, aheadBytes)
+	for left := l.left; left > 0; left -= len(d.packed) {
+		n := min(left, aheadBytes)
+		if d.maxDef == 0 {
+			d.packed = append(d.packed[:0], make([]uint8, n)...)
+		} else if d.packed, err = appendLevels(d.packed[:0], &l.def, n, d.maxDef); err != nil {
+			return err
+		}
+		for _, level := range d.packed {
+			size := 0
+			if level == d.maxDef {
+				if size, err = skipArray(values); err != nil {
+					return l.stream.explain(err)
+				}
+			}
+			visit(size)
+		}
+	}
+	return d.Leave()
+}
+
+// skipArray passes over a byte array in PLAIN form, and returns its size.
+func skipArray(values *bufio.Reader) (int, error) {
+	length, err := values.Peek(4)
+	if err != nil {
+		return 0, err
+	}
+	return values.Discard(4 + int(binary.LittleEndian.Uint32(length)))
 }

@@ -27,6 +27,9 @@ const (
 	// measuredSlots is how many codes are decoded at a time, and stepBytes is the size from which they form a step.
 	measuredSlots = 16 << 10
 	stepBytes     = 256 << 10
+	// unmeasuredLimits is how many times the limit a page of texts may have without being decompressed for their sizes.
+	// A caller's limit is that of a batch, and a run has room for four.
+	unmeasuredLimits = 4
 )
 
 // FooterSize estimates the size of a column chunk by its footer.
@@ -84,7 +87,7 @@ func (f *File) Measure(rg, leaf int, limit int64) (Sizes, error) {
 	}
 	if err == nil && s.Expanded > limit {
 		var exact Sizes
-		exact, err = f.measurePages(rg, leaf)
+		exact, err = f.measurePages(rg, leaf, limit)
 		// The headers of pages do not show how far texts grow whose common prefixes are stored once.
 		hasPrefixes := !f.groups[rg].Leaves[leaf].HasDict && 2*exact.Decoded < s.Decoded
 		if err == nil && !hasPrefixes && exact.Rows == s.Rows {
@@ -121,8 +124,9 @@ func (f *File) meanEntry(rg, leaf int) (int64, error) {
 }
 
 // measurePages returns the steps of a chunk of texts or lists. Of lists it reads the levels. Of texts it reads only the
-// headers, unless a dictionary has long texts: then it decodes their codes, which takes comparatively little time.
-func (f *File) measurePages(rg, leaf int) (sizes Sizes, err error) {
+// headers, unless a dictionary has long texts: then it decodes their codes, which takes comparatively little time. It
+// also decompresses the pages that are far larger than the limit, because long texts can lie together within them.
+func (f *File) measurePages(rg, leaf int, limit int64) (sizes Sizes, err error) {
 	defer inputerr.RecoverInto(&err, "measuring the column")
 	var s pageSource
 	if err := s.openHeaders(f, rg, leaf); err != nil {
@@ -154,6 +158,13 @@ func (f *File) measurePages(rg, leaf int) (sizes Sizes, err error) {
 			if err := sizes.addCodes(&s, &d); err != nil {
 				return sizes, err
 			}
+			continue
+		}
+		if d.IsLarge(&h) && int64(h.Uncompressed)/unmeasuredLimits > limit {
+			if err := sizes.addLengths(&d, &h, s.storedBody(&h, n)); err != nil {
+				return sizes, err
+			}
+			s.skipPage(&h, n)
 			continue
 		}
 		s.skipPage(&h, n)
@@ -190,6 +201,19 @@ func (s *Sizes) listAdder(slot Size) func(rep []uint8) {
 		}
 		s.add(rows, Size{slots * slot.Decoded, slots * slot.Expanded})
 	}
+}
+
+// addLengths adds the steps of a large page of texts.
+func (s *Sizes) addLengths(d *page.Decoder, h *page.Header, stored page.Stored) error {
+	var rows, size int64
+	left := h.NumValues
+	return d.Lengths(h, stored, func(bytes int) {
+		rows, size = rows+1, size+int64(bytes)
+		if left--; size >= stepBytes || left == 0 {
+			s.add(rows, Size{size, size})
+			rows, size = 0, 0
+		}
+	})
 }
 
 // addCodes decodes the next page, which is a dictionary or has codes, and adds the steps of its rows.

@@ -109,6 +109,16 @@ func TestRareLargeValuesAreFound(t *testing.T) {
 	}
 }
 
+func TestLargeValuesAreFoundWithinAHugePage(t *testing.T) {
+	for _, version := range []parquet.DataPageVersion{parquet.DataPageV1, parquet.DataPageV2} {
+		f := textFile(t, mostlyShort(), nil, parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(1<<30),
+			parquet.WithDataPageVersion(version), parquet.WithCompressionFor("text", compress.Codecs.Zstd))
+		s := measured(t, f, 1<<20)
+		wantAbout(t, "all rows", s.Expanded, 5_000_000)
+		wantAbout(t, "the large rows", s.Between(5000, 5100).Expanded, 5_000_000)
+	}
+}
+
 func TestEqualElementsOfListsCountEachTime(t *testing.T) {
 	texts, rep := make([]parquet.ByteArray, 100_000), make([]int16, 100_000)
 	for i := range texts {
