@@ -212,7 +212,13 @@ func DecodeChunk(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vecto
 // whatever its pages are, and then the rest. The vectors of b keep their buffers for the next chunk.
 func DecodeBatches(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, rows int,
 	do func(*vector.Vector) error) error {
-	v := &b.decoded
+	return DecodeRanges(d, leaf, c, b, func() int { return rows }, do)
+}
+
+// DecodeRanges is DecodeBatches for batches of different sizes. It calls nextRows before each one.
+func DecodeRanges(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, nextRows func() int,
+	do func(*vector.Vector) error) error {
+	v, rows := &b.decoded, nextRows()
 	v.SetLeaf(leaf)
 	err := decodePages(d, d.Page, leaf, c, v, func() error {
 		if v.Rows <= rows {
@@ -220,7 +226,7 @@ func DecodeBatches(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, r
 		}
 		v.Index()
 		from := 0
-		for ; v.Rows-from > rows; from += rows {
+		for ; v.Rows-from > rows; from, rows = from+rows, nextRows() {
 			v.Slice(&b.view, from, from+rows)
 			if err := do(&b.view); err != nil {
 				return err

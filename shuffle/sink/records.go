@@ -68,7 +68,7 @@ func (a *assembler) appendRecords(p Piece) error {
 	}
 	w := r.openWindow(a, p)
 	defer r.closeWindow(w)
-	w.rows = int(p.Rows) // the end of a range would also end a batch of the file
+	w.ends = append(w.ends[:0], p.Rows) // the end of a range would also end a batch of the file
 	err := a.crew.Each(len(p.Chunks), func(i int) error {
 		_, err := w.next(i)
 		return err

@@ -190,3 +190,41 @@ func TestATextThatCannotBeWrittenIsReportedWithItsRow(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestLongTextsThatLieTogetherGetShortRanges(t *testing.T) {
+	c := textConfig(t, "none", 1<<30)
+	const rows, longRows, longBytes = 20_000, 600, 64 << 10
+	isLong := func(row int) bool { return row >= rows/2 && row < rows/2+longRows }
+	p, want := textPiece(t, c.Schema, rows, func(row int) (value, field string) {
+		value = fmt.Sprintf("t%d", row)
+		if isLong(row) {
+			value += strings.Repeat("x", longBytes)
+		}
+		return value, value
+	})
+	w, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	from := 0
+	for _, end := range w.records.openWindow(nil, p).ends {
+		size := 0
+		for ; from < int(end); from++ {
+			if isLong(from) {
+				size += longBytes
+			}
+		}
+		if size > 2*windowBytes+block.DefaultPageBytes {
+			t.Errorf("the range before row %d has %d bytes", end, size)
+		}
+	}
+	appendText(t, w, []Piece{p})
+	out, err := w.Close()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(staged(t, out)[0].Staged)
+	if err != nil || !bytes.Equal(got, append([]byte("s,n,b\n"), want...)) {
+		t.Errorf("the file has another text: %v", err)
+	}
+}

@@ -3,6 +3,8 @@ package sink
 import (
 	"errors"
 	"iter"
+	"math"
+	"slices"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
@@ -16,8 +18,8 @@ const windowBytes = 8 << 20
 type window struct {
 	a          *assembler
 	piece      Piece
-	pieceBytes int64 // estimated size of the decoded piece
-	rows       int   // of each range but the last
+	pieceBytes int64   // estimated size of the decoded piece
+	ends       []int64 // of the ranges
 	leaves     []windowLeaf
 }
 
@@ -47,8 +49,46 @@ func (r *records) openWindow(a *assembler, p Piece) *window {
 		w.pieceBytes += c.Levels*(slot+1) + c.UncompressedSize()
 	}
 	ranges := (w.pieceBytes + windowBytes - 1) / windowBytes
-	w.rows = int((p.Rows + ranges - 1) / ranges)
+	rows := (p.Rows + ranges - 1) / ranges
+	w.ends = w.ends[:0]
+	for from := int64(0); from < p.Rows; from += rows {
+		w.addRanges(from, min(from+rows, p.Rows))
+	}
 	return w
+}
+
+// addRanges adds a range of rows. It is divided if long values lie together in it.
+func (w *window) addRanges(from, to int64) {
+	if to-from == 1 || w.pieceBytes <= 2*windowBytes || w.pageBytes(from, to) <= 2*windowBytes {
+		w.ends = append(w.ends, to)
+		return
+	}
+	w.addRanges(from, (from+to)/2)
+	w.addRanges((from+to)/2, to)
+}
+
+// pageBytes estimates the size of some rows in their pages, without compression.
+func (w *window) pageBytes(from, to int64) (bytes int64) {
+	for i := range w.piece.Chunks {
+		pages := w.piece.Chunks[i].Pages
+		for k, first := 0, int64(0); k < len(pages) && first < to; k++ {
+			rows := int64(pages[k].Rows)
+			if shared := min(to, first+rows) - max(from, first); shared > 0 {
+				bytes += int64(pages[k].Uncompressed) * shared / rows
+			}
+			first += rows
+		}
+	}
+	return bytes
+}
+
+// rowsAfter returns the rows of the range that follows a number of rows.
+func (w *window) rowsAfter(passed int64) int {
+	i, _ := slices.BinarySearch(w.ends, passed+1)
+	if i == len(w.ends) { // only a damaged chunk has further rows
+		return math.MaxInt
+	}
+	return int(w.ends[i] - passed)
 }
 
 func (r *records) closeWindow(w *window) {
@@ -72,10 +112,16 @@ var errStopped = errors.New("sink: the window was closed")
 func (w *window) next(leaf int) (_ *vector.Vector, err error) {
 	l := &w.leaves[leaf]
 	decode := func(do func(*vector.Vector) error) error {
-		return block.DecodeBatches(&l.dec, w.a.w.records.leaves[leaf], &w.piece.Chunks[leaf], &l.batches, w.rows, do)
+		passed := int64(0)
+		nextRows := func() int {
+			rows := w.rowsAfter(passed)
+			passed += int64(rows)
+			return rows
+		}
+		return block.DecodeRanges(&l.dec, w.a.w.records.leaves[leaf], &w.piece.Chunks[leaf], &l.batches, nextRows, do)
 	}
 	l.current = nil
-	if int64(w.rows) == w.piece.Rows {
+	if len(w.ends) == 1 {
 		err = decode(func(v *vector.Vector) error {
 			if l.current != nil {
 				return block.ErrCorrupt
@@ -107,7 +153,7 @@ func (w *window) next(leaf int) (_ *vector.Vector, err error) {
 
 // numRows returns the rows of the range, after all leaves were decoded. passed rows of the piece precede it.
 func (w *window) numRows(passed int64) (int, error) {
-	rows := int(min(int64(w.rows), w.piece.Rows-passed))
+	rows := w.rowsAfter(passed)
 	for i := range w.leaves {
 		if w.leaves[i].current.Rows != rows || w.piece.Chunks[i].Rows != w.piece.Rows {
 			return 0, model.Failf(model.ReasonCorruption, "map output %s: column %s has other rows than its piece",
