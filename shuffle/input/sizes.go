@@ -21,11 +21,11 @@ func evenSizes(leaves Leaves, rows int64, leaf int) parquet.Sizes {
 	return parquet.Sizes{Rows: rows, Size: parquet.Size{Decoded: n, Expanded: n}}
 }
 
-// stepBytes limits the values that a reader decodes at a time in order to leave some of them out.
+// stepBytes limits the values that a reader decodes at a time.
 const stepBytes = 2 << 20
 
-// Stepper reads a row group on behalf of one that has only some of its rows. It limits the steps by their bytes,
-// because the rows that are left out are decoded too.
+// Stepper limits the steps in which a row group is read by their bytes. A reader that wants only some of the rows needs
+// it, too, because the others are also decoded.
 type Stepper struct {
 	Leaves
 	Rows int64
@@ -35,6 +35,15 @@ type Stepper struct {
 
 // MeasureKept measures a leaf, and returns the sizes of the rows that remain; see parquet.Sizes.Select.
 func (s *Stepper) MeasureKept(leaf int, limit int64, keptBefore func(rows int64) int64) (parquet.Sizes, error) {
+	all, err := s.MeasureAll(leaf, limit)
+	if err != nil {
+		return all, err
+	}
+	return all.Select(keptBefore), nil
+}
+
+// MeasureAll measures a leaf, so that its steps follow the sizes of its rows.
+func (s *Stepper) MeasureAll(leaf int, limit int64) (parquet.Sizes, error) {
 	all, err := Measure(s.Leaves, s.Rows, leaf, limit)
 	if err != nil {
 		return all, err
@@ -45,7 +54,7 @@ func (s *Stepper) MeasureKept(leaf int, limit int64, keptBefore func(rows int64)
 		}
 		s.measured[leaf] = &all
 	}
-	return all.Select(keptBefore), nil
+	return all, nil
 }
 
 // Step returns how many rows of a leaf to read from a row on: at least one, and at most a number.

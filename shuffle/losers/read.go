@@ -124,8 +124,15 @@ func (r *reader) readGroup(ctx context.Context, unit int, g *input.RowGroup) (er
 	if r.rows[unit]+g.Rows >= maxUnitRows {
 		return tooManyRows(g.Path)
 	}
-	size := int64(1)
+	size, steps := int64(1), input.Stepper{Leaves: g.Leaves, Rows: g.Rows}
+	var large []int // leaves whose long values would not fit into memory if they lay together
 	for i, leaf := range r.leaves {
+		if limit := max(r.memoryBytes, minReaderBytes); g.Leaves.LeafBytes(leaf) > limit {
+			large = append(large, leaf)
+			if _, err := steps.MeasureAll(leaf, limit/4); err != nil {
+				return err
+			}
+		}
 		if r.readers[i], err = g.Leaves.ReadLeaf(leaf, r.readers[i]); err != nil {
 			return err
 		}
@@ -133,11 +140,14 @@ func (r *reader) readGroup(ctx context.Context, unit int, g *input.RowGroup) (er
 	}
 	batch := min(max(input.Share(g.Rows, batchBytes, size), 1), batchRows)
 	vecs := make([]*vector.Vector, len(r.leaves))
-	for left := g.Rows; left > 0; left -= batch {
+	for at := int64(0); at < g.Rows; {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		n := int(min(left, batch))
+		n := int(min(g.Rows-at, batch))
+		for _, leaf := range large {
+			n = steps.Step(leaf, at, n)
+		}
 		for i, leaf := range r.readers {
 			vecs[i], err = leaf.Next(n)
 			if input.IsEnd(err) || (err == nil && vecs[i].Rows != n) {
@@ -152,6 +162,7 @@ func (r *reader) readGroup(ctx context.Context, unit int, g *input.RowGroup) (er
 			return err
 		}
 		r.rows[unit] += int64(n)
+		at += int64(n)
 	}
 	return nil
 }
