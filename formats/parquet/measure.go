@@ -209,7 +209,8 @@ func (s *Sizes) addLengths(d *page.Decoder, h *page.Header, stored page.Stored) 
 	left := h.NumValues
 	return d.Lengths(h, stored, func(bytes int) {
 		rows, size = rows+1, size+int64(bytes)
-		if left--; size >= stepBytes || left == 0 {
+		left--
+		if size >= stepBytes || left == 0 {
 			s.add(rows, Size{size, size})
 			rows, size = 0, 0
 		}
