@@ -7,7 +7,7 @@ BUF                := github.com/bufbuild/buf/cmd/buf@v1.73.0
 PROTOC_GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_GEN_GO_GRPC := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2
 # The generator of the page; go.mod has the same version of its library.
-TEMPL              := github.com/a-h/templ/cmd/templ@v0.3.1020
+TEMPL              := github.com/a-h/templ/cmd/templ@v0.3.1118
 # Writes the results of tests as JUnit files, for CI.
 GOTESTSUM          := gotest.tools/gotestsum@v1.13.0
 # The S3 server of the tests, which build it if it is missing (storage/s3test has

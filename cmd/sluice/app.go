@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/vbauerster/mpb/v8/cwriter"
+	"golang.org/x/term"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
@@ -54,11 +54,11 @@ type app struct {
 func newApp(stdin io.Reader, stdout, stderr io.Writer, getenv func(string) string) *app {
 	terminal := false
 	if f, ok := stderr.(*os.File); ok {
-		terminal = cwriter.IsTerminal(int(f.Fd()))
+		terminal = term.IsTerminal(int(f.Fd()))
 	}
 	oneStream := isSameFile(stdout, stderr)
 	screen, ok := stdout.(*os.File)
-	if ok && cwriter.IsTerminal(int(screen.Fd())) {
+	if ok && term.IsTerminal(int(screen.Fd())) {
 		stdout = &ui.Screen{W: screen}
 	} else {
 		screen = nil

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/vbauerster/mpb/v8/cwriter"
 	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/formats/spool"
@@ -272,7 +272,7 @@ func (a *app) interruptible(ctx context.Context) (pipe, error) {
 	if err != nil {
 		return pipe{}, usagef("INPUT -: standard input is closed: %w", err)
 	}
-	if st.Mode()&fs.ModeCharDevice != 0 && cwriter.IsTerminal(int(f.Fd())) {
+	if st.Mode()&fs.ModeCharDevice != 0 && term.IsTerminal(int(f.Fd())) {
 		return pipe{}, usagef(
 			"INPUT -: standard input is a terminal: connect a program that writes rows, as in `PROGRAM | sluice repartition - ...`")
 	}
