@@ -22,41 +22,22 @@ func (a *app) newCompact() *cobra.Command {
 	c := &cobra.Command{
 		Use: "compact DIR [flags]", Short: "Merge the small files of a dataset or a table", GroupID: groupJobs,
 		Args: exactArgs("DIR"),
-		Long: `Merges the small files of each partition of a dataset into files of the target size, in place. A partition is a directory,
-and in a bucketed table of Spark, Trino, Presto or Athena each bucket in it. The names of Hive, such as 000002_0, do not show
-whether a table has buckets: if it has, use --file-buckets keep.
+		Long: `Merges the small Parquet files of each partition into files of the target size, in place. It also
+splits files of twice that size, and rewrites files with many tiny row groups. Sorted files stay sorted. Use --dry-run
+to see which files would change, and why.
 
-Only these files are rewritten: small files, if at most half as many replace them; files of twice the target size or more;
-and files with many small row groups. The output names the reasons. A second run has nothing to do.
+DIR is a directory or a Delta table. With --catalog, it is the name of an Iceberg table, such as db.events. Other
+programs can keep adding files while the command runs.
 
-In a dataset with a description, which appends store, files are merged although some lack a later column. Otherwise one job
-merges files with the same columns, and further jobs follow for the others; the receipt has their sums. --unify also writes
-all files again that lack a column, for readers that take the schema of one file for all.
+In a plain directory, Sluice deletes the old files, so a query that runs at that moment can fail or see rows twice. A
+table keeps its old files until you pass --expire-snapshots.
 
-Files are also rewritten if pandas could not read their categories together with those of the others. --unify gives all files
-the same categories, with an index of 32 bits.
+If a file is damaged, Sluice names it, skips its partition, and still exits with 0.
 
---unify also examines all files for an order of pages that Spark misreads (docs/operate/upgrades.md). It
-rewrites the faulty files whatever their size. In a table, that is its only effect.
+For a bucketed Hive table, add --file-buckets keep. Otherwise Sluice merges files of different buckets, because names
+such as 000002_0 do not show that a table is bucketed.
 
---where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
-
-Rows keep their order: files are merged only with their neighbours in the order of modification. If --sort-within names
-columns, or if the files of a partition record a sort order for at least half of the rows, the rows are sorted instead. Columns
-keep their Bloom filters.
-
-With --unique-by the job merges no files. It reads the keys of all files, or of the partitions of --where, and writes those files again that
-have a duplicate. A damaged file then fails the job.
-
-A partition with a damaged file does not change, and the others are compacted; the exit code is 0 and a note names the file.
-With --on-bad-file skip only the damaged file stays unchanged.
-
-Other processes may read the dataset and add files meanwhile. Sluice reads either the old files or the new ones; readers that
-only list directories can see both for a short time at the end.
-
-DIR can be a Delta table. With --catalog it is the name of an Iceberg table, such as db.events. Files with many deleted rows are
-then rewritten, too, with the file size, codec and sort order of the table, in one commit next to other writers. The old files
-stay for earlier snapshots until --expire-snapshots removes them.`,
+Manual: docs/guides/compact-and-keep.md`,
 		Example: `  sluice compact mart --dry-run
   sluice compact mart --target-file-size 256MiB
   sluice compact mart --where "day >= '2024-05-01' and type <> 'appOpen'"
@@ -75,17 +56,25 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		},
 	}
 	j.option(c, sectionInput, "where",
-		"compact only partitions that match `EXPRESSION` on the columns of their directory names")
+		"compact only the partitions that match `EXPRESSION`, such as \"day >= '2024-05-01'\"; it can use only "+
+			"partition columns")
 	j.option(c, sectionInput, "writer_time_zone", "for --where: "+writerTimeZoneHelp)
 	j.option(c, sectionInput, "on_bad_file",
-		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
+		"`HOW` to handle a damaged file: fail (default) skips its whole partition; leave does the same, but checks "+
+			"the files before the job starts; skip checks them too, and compacts the other files of that partition",
+		valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
-		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
+		"sort the merged files by `COLUMNS`, such as 'ts desc'; files that need no merging are not sorted (default: "+
+			"keep the existing sort order)")
 	j.option(c, sectionMain, "cluster_by", reclusterHelp)
-	j.bindUnique(c, "remove duplicates in place of merging files: keep one row for each value of `COLUMNS`, or with '*' one of equal rows",
-		"any one of the rows stays")
-	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
-	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
+	j.bindUnique(c,
+		"remove duplicate rows instead of merging files: keep one row for each value of `COLUMNS`; '*' compares "+
+			"whole rows",
+		"an arbitrary row is kept")
+	j.option(c, sectionMain, "unify",
+		"give all files the same schema: add missing columns as nulls, widen types and align pandas categories; also "+
+			"repairs files from older versions of Sluice that Spark misreads")
+	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is then a table name")
 	j.bindExpiry(c, sectionMain, "afterwards")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)
 	j.bindDeltaCommits(c)
@@ -103,21 +92,24 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 // bindExpiry defines the flags of an expiry. when begins the help.
 func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
 	j.option(c, group, "expire_snapshots",
-		when+" expire the snapshots of the table that were replaced more than `AGE` ago, such as 7d, and remove the files that only they need")
+		when+" expire the table snapshots that were replaced more than `AGE` ago, such as 7d, and delete the files "+
+			"that only they use; this cannot be undone")
 	j.option(c, group, "clean_log",
-		"with --expire-snapshots: also remove the commits of a Delta table that are older than its delta.logRetentionDuration, by default 30 days")
+		"with --expire-snapshots: also delete Delta log entries older than the table's delta.logRetentionDuration "+
+			"(30 days by default)")
 }
 
-const reclusterHelp = "store rows with near values of `COLUMNS` in the same file, and also rewrite the files whose " +
-	"bounds overlap much; one column means a sort (default a Delta table's CLUSTER BY)"
+const reclusterHelp = "store rows with similar values of `COLUMNS` in the same files (Z-order), so that queries can " +
+	"skip files; this also rewrites large files that are poorly clustered (default: a Delta table's CLUSTER BY columns)"
 
-const orphansHelp = "remove the data and metadata files in a table's directory that no snapshot needs, and that are " +
-	"older than `AGE`, such as 3d; it must exceed the longest write"
+const orphansHelp = "delete files in the table's directory that no snapshot uses and that are older than `AGE`, such " +
+	"as 3d; choose an age above your longest write, or you can delete files that a writer has yet to commit"
 
 // The help of flags that compact and delete have in common.
 const (
-	inPlaceNameHelp    = "`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)"
-	inPlaceClusterHelp = "`HOST:PORT`: let a cluster do it, and wait (SLUICE_COORDINATOR)"
+	inPlaceNameHelp    = "`NAME` of the job in job lists, receipts and metrics (default: the last part of DIR)"
+	inPlaceClusterHelp = "run the job on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env " +
+		"SLUICE_COORDINATOR)"
 )
 
 // mergesFiles reports whether the job is a compaction that selects files by their sizes. One with --unique-by is

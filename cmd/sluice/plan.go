@@ -30,11 +30,12 @@ func (a *app) newPlan() *cobra.Command {
 	c := &cobra.Command{
 		Use: "plan (INPUT... --out DIR | -f FILE) [flags]", Short: "Show what a job would do, and change nothing",
 		GroupID: groupJobs, Args: cobra.ArbitraryArgs,
-		Long: `Shows how many tasks, files and bytes a job would have, and changes nothing. The arguments are those of ` + "`sluice repartition`" + `, or
-a job file. Each figure is marked exact, estimate or at most. The figures come from listings, footers and the dictionary pages of
-the partition columns, which this process reads. With --coordinator they are for the executors of that cluster.
+		Long: `Predicts how many tasks a job would run, and how many files and bytes it would write. Use it to check a
+partitioning before you start a large job. It takes the arguments of ` + "`sluice repartition`" + `, or a job file,
+and changes nothing.
 
---exact reads the partition columns of all rows and lists every output directory with its number of rows.
+Sluice mostly reads file listings and Parquet metadata, so it marks each figure as "exact", "estimate" or "at most".
+With --exact, it scans the partition columns and lists every output directory with its row count.
 
 ` + partitionersHelp,
 		Example: `  sluice plan landing --partition-by type --out mart
@@ -63,10 +64,11 @@ the partition columns, which this process reads. With --coordinator they are for
 	j.bindSpec(c)
 	j.flags.bind(c.Flags())
 	j.bindExecution(c)
-	cl.bind(c, "", "plan for the cluster of the coordinator at `HOST:PORT` (SLUICE_COORDINATOR)")
-	c.Flags().BoolVar(&exact, "exact", false, "read the partition columns and count the rows of every partition")
+	cl.bind(c, "", "plan for the cluster whose coordinator is at `HOST:PORT` (env SLUICE_COORDINATOR)")
+	c.Flags().BoolVar(&exact, "exact", false,
+		"scan the partition columns to get the exact row count of every partition")
 	c.Flags().StringVar(&schemaOut, "write-schema", "",
-		"write the columns and types of csv, ndjson or arrow input to `FILE` (.yaml), to be changed and given to --schema")
+		"save the schema of CSV, JSON or Arrow input to `FILE` (.yaml), which you can edit and pass to --schema")
 	a.outputFlag(c)
 	c.AddCommand(a.newPlanQuery())
 	return c
