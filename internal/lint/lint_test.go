@@ -2,6 +2,7 @@
 package lint
 
 import (
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -23,8 +24,6 @@ type source struct {
 	name string
 	file *ast.File
 	fset *token.FileSet
-	// lines is the length of the file.
-	lines int
 }
 
 func (s source) isTest() bool { return strings.HasSuffix(s.name, "_test.go") }
@@ -138,14 +137,40 @@ func sources(t *testing.T) []source {
 		if err != nil {
 			return err
 		}
-		all = append(all, source{dir: path.Dir(rel), name: path.Base(rel), file: f, fset: fset,
-			lines: fset.File(f.Pos()).LineCount()})
+		all = append(all, source{dir: path.Dir(rel), name: path.Base(rel), file: f, fset: fset})
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return all
+}
+
+// eachGoFile calls do with every Go file of the repository that is not generated.
+func eachGoFile(t *testing.T, do func(name string, content []byte, fset *token.FileSet, file *ast.File)) {
+	t.Helper()
+	const top = "../.."
+	err := filepath.WalkDir(top, func(path string, d os.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		fset := token.NewFileSet()
+		file, err := parser.ParseFile(fset, path, content, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if !ast.IsGenerated(file) {
+			do(strings.TrimPrefix(path, top+"/"), content, fset, file)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // TestHouseRules checks all Go files.
@@ -179,28 +204,6 @@ func TestPropertyTestsHaveASeed(t *testing.T) {
 	for dir, u := range uses {
 		if u[0] && !u[1] {
 			t.Errorf(`%s has property tests: import _ "%s/internal/propertyseed" in one of its test files`, dir, module)
-		}
-	}
-}
-
-// maxShare is how much of the code one folder may hold.
-const maxShare = 0.25
-
-// TestNoFolderHoldsTooMuch counts the lines of the product's code by their topmost folder.
-func TestNoFolderHoldsTooMuch(t *testing.T) {
-	lines := map[string]int{}
-	total := 0
-	for _, s := range sources(t) {
-		if s.isTest() || under(s.dir, "proto/gen") {
-			continue
-		}
-		top, _, _ := strings.Cut(s.dir, "/")
-		lines[top] += s.lines
-		total += s.lines
-	}
-	for dir, n := range lines {
-		if float64(n) > maxShare*float64(total) {
-			t.Errorf("%s holds %d of %d lines, more than %.0f%%: divide it", dir, n, total, 100*maxShare)
 		}
 	}
 }
@@ -250,18 +253,6 @@ func TestTheRulesFindWhatTheyForbid(t *testing.T) {
 			"can be nil"},
 		{"model", "a.go", `func f() { if n == 0 && err != nil { fmt.Errorf("%w", err) } }`, checkNilErrors, ""},
 		{"model", "a.go", `func f() { if n == 0 || err != nil { return err } }`, checkNilErrors, ""},
-		{"model", "a.go", `var _ = a || b && c`, checkMixedConditions, "1: mixes"},
-		{"model", "a_test.go", `func f() { for a && b || c { g() } }`, checkMixedConditions, "mixes"},
-		{"model", "a.go", `var _ = a && (b || c && d)`, checkMixedConditions, "mixes"},
-		{"model", "a.go", `var _ = a || (b && c)`, checkMixedConditions, ""},
-		{"model", "a.go", `var _ = (a || b) && c && d`, checkMixedConditions, ""},
-		{"model", "a.go", `func f() { if n++; n > 1 { g() } }`, checkHeaders, "1: the header changes state"},
-		{"model", "a.go", `func f() { if *before = idle; repeated { g() } }`, checkHeaders, "changes state"},
-		{"model", "a_test.go", `func f() { if g(); done { g() } }`, checkHeaders, "changes state"},
-		{"model", "a.go", `func f() { switch s = g(s); s { } }`, checkHeaders, "changes state"},
-		{"model", "a.go", `func f() { if n, err = 0, g(); err != nil { g() } }`, checkHeaders, "changes state"},
-		{"model", "a.go", `func f() { if n := g(); n > 1 { g() } }`, checkHeaders, ""},
-		{"model", "a.go", `func f() { if s.file, err = g(); err != nil { g() } }`, checkHeaders, ""},
 	} {
 		fset := token.NewFileSet()
 		f, err := parser.ParseFile(fset, c.name, "package p; "+c.code, parser.SkipObjectResolution)

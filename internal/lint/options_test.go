@@ -6,13 +6,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // TestEveryOptionIsUsed requires that the engine reads each field of a JobSpec. It compares the fields themselves,
 // because other types have fields with the same names.
-//
-//sluice:part slow
 func TestEveryOptionIsUsed(t *testing.T) {
+	testpart.Only(t, "slow")
 	c := newTypeChecker(t, runtime.GOARCH)
 	c.info = &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	c.checkAll(listFor(t, "../..", runtime.GOOS, runtime.GOARCH))

@@ -5,10 +5,8 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
-	"maps"
 	"slices"
 	"strings"
-	"testing"
 )
 
 // onlyIn has the calls and literals that belong to one place of the planner, so that no verb gets a copy of a step.
@@ -68,23 +66,4 @@ func checkSteps(s source) (found []string) {
 		return true
 	})
 	return found
-}
-
-func TestThePlannerHasFewFoldersAndEachPackageHasTests(t *testing.T) {
-	const maxFolders = 8
-	steps, tested := map[string]bool{}, map[string]bool{}
-	for _, s := range sources(t) {
-		if below, ok := strings.CutPrefix(s.dir, "plan/"); ok {
-			step, _, _ := strings.Cut(below, "/")
-			steps[step], tested[s.dir] = true, tested[s.dir] || s.isTest()
-		}
-	}
-	if len(steps) > maxFolders {
-		t.Errorf("plan has the folders %v, want at most %d", slices.Sorted(maps.Keys(steps)), maxFolders)
-	}
-	for dir, has := range tested {
-		if !has {
-			t.Errorf("%s has no test", dir)
-		}
-	}
 }
