@@ -1,6 +1,6 @@
-# `make help` lists the targets. They install the tools that they need: programs into bin/, Python packages into .venv
-# directories. The machine needs Go; for the tests a C compiler (they use DuckDB) and Python; for the cluster targets
-# Docker. This file builds the program; the files in .make/ have the other subjects.
+# `make help` lists the usual targets. They install the tools that they need: programs into bin/, Python packages into
+# .venv directories. The machine needs Go; for the gate a C compiler (its tests use DuckDB) and Python; for the cluster
+# targets Docker. This file builds the program; the files in .make/ have the other subjects.
 
 # The options are not in .SHELLFLAGS, which the make of macOS (3.81) ignores.
 SHELL := /usr/bin/env bash -eu -o pipefail
@@ -23,13 +23,25 @@ COMMIT  ?= $(shell git describe --always --abbrev=40 --dirty --exclude='*' 2>/de
 
 ##@ Use
 
-.PHONY: help
-help: ## List the targets
+# In the order in which a newcomer needs them.
+USUAL_TARGETS := build demo test lint generate gate release-check cluster-demo up down docs wheel image bench-drawn clean
+
+.PHONY: help help-all
+help: ## List the usual targets
+	@awk -v usual='$(USUAL_TARGETS)' 'BEGIN { FS = ":.*## " } \
+	  /^[a-z0-9-]+:.*## / { text[$$1] = $$2; all++ } \
+	  END { n = split(usual, names, " "); \
+	    for (i = 1; i <= n; i++) printf "  %-14s %s\n", names[i], text[names[i]]; \
+	    printf "\nmake help-all also lists the other %d: longer tests, benchmarks and releases.\n", all - n }' $(MAKEFILE_LIST)
+help-all: ## List all targets by subject
 	@awk 'BEGIN { FS = ":.*## " } \
 	  /^##@/ { printf "\n%s\n", substr($$0, 5) } \
 	  /^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-# One set of flags for the binary, the tests, the linter and the tools, so that each package is compiled once.
+export CALLER_GOFLAGS := $(GOFLAGS)
+CALLER_CGO := $(CGO_ENABLED)
+
+# One set of flags for the binary, the gate, the linter and the tools, so that each package is compiled once.
 # - The first tag leaves out the trace pages of gRPC (6 MB). With the next two, the standard library is the same with
 #   and without cgo. The last leaves 150 packages out of the tests' emulator of Google Cloud Storage.
 # - No paths of this machine, and no DWARF. The symbol table is kept (no -s): it has 7 MB, and profilers need it.

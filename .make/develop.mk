@@ -50,5 +50,5 @@ screenshot: build test/browser/node_modules/.installed ## Make the picture of th
 	cd test/browser && SLUICE_BIN=$(SLUICE) node screenshot.js $(CURDIR)/docs/images/job.png
 
 .PHONY: go-env
-go-env: ## Print the Go flags of these targets, for a shell: eval "$(make go-env)"
+go-env: ## Print the Go flags of the build and the gate, to reuse what they have compiled: eval "$(make go-env)"
 	@printf 'export GOFLAGS=%q\n' "$$GOFLAGS"

@@ -102,7 +102,7 @@ CHECKS ?= 5000
 
 .PHONY: properties
 properties: tool-duckdb ## Run every property test with CHECKS (5000) random values: an hour
-	go test -count=1 -timeout 3h $(or $(PACKAGES),$(sort $(addprefix ./,$(dir $(shell git grep --no-index --exclude-standard -l '"pgregory.net/rapid"$$' -- '*_test.go'))))) -rapid.checks=$(CHECKS)
+	go test -count=1 -timeout 3h -run . $(or $(PACKAGES),$(sort $(addprefix ./,$(dir $(shell git grep --no-index --exclude-standard -l '"pgregory.net/rapid"$$' -- '*_test.go'))))) -rapid.checks=$(CHECKS)
 
 QUERIES ?= 5000
 

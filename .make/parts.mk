@@ -8,7 +8,7 @@ $(error name one part as in `make release-check PART=clouds`, or give no other a
 endif
 
 .PHONY: gate release-check
-gate: tool-parts ## Run what CI runs: make test, the linters, and the tests that guard data; 30 minutes
+gate: tool-parts ## Run what CI runs: make test, the linters and end-to-end tests; needs Python and a C compiler
 	@$(BIN)/parts run gate
 release-check: tool-parts ## Run all other tests, for hours, or one PART=NAME of at most 25 minutes; PART=list names them
 	@$(BIN)/parts run $(PART)
@@ -48,7 +48,7 @@ WITH_RACE := export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 GATE_RACE := ./coordinator ./coordinator/journal ./storage ./node/membership
 # The packages that start goroutines, or run their tests in parallel, or have a test that names the part. The generator
 # runs in the tests of others, and the planner of queries only waits for DuckDB.
-STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew|New)|t\.Parallel\(|^//sluice:part .*race
+STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew|New)|t\.Parallel\(|testpart\.Only\(.*"race"
 CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(STARTS_GOROUTINES)' -- '*.go' \
   ':!test/' ':!internal/lint/' ':!shuffle/gen/' ':!plan/query/'))))
 

@@ -18,9 +18,10 @@ GOTEST = $(if $(REPORTS),$(BIN)/gotestsum --format pkgname --hide-summary skippe
   -timeout $(TEST_TIME)
 
 # $(call go-tests,KIND,PARTS,FLAGS,PACKAGES) runs the tests of some parts, by default in all packages that have one.
+# Without any -run, slow unit tests would skip themselves.
 # Go's cache of results knows no file outside the module, so it would not notice another bin/sluice.
 go-tests = selection=$$($(BIN)/parts select $(1) $(2)) && read -r flag names packages <<<"$$selection" && \
-  $(GOTEST) $$flag "$$names" $(if $(filter e2e,$(1)),-count=1) $(3) $(GOTESTFLAGS) $(or $(PACKAGES),$(4),$$packages)
+  $(GOTEST) -run . $$flag "$$names" $(if $(filter e2e,$(1)),-count=1) $(3) $(GOTESTFLAGS) $(or $(PACKAGES),$(4),$$packages)
 
 # All packages share one binary; otherwise each would build its own. Tests call make, which must not get these options.
 # Many tests wait for processes, so more of them run at a time than a small machine has cores.
@@ -28,10 +29,11 @@ SLUICE   = $(BIN)/sluice
 IN_E2E   = cd test && export MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(SLUICE) PATH="$$PATH:$(BIN)"
 E2E_FLAGS = -parallel 4
 
-.PHONY: test test-unit
-test: check-go check-python unit.test e2e.test python.test ## Run the unit tests and the main end-to-end tests; needs a C compiler and Python
-test-unit: $(if $(PACKAGES),test-tools,unit.test) ## Run only the unit tests of make test, or all tests of PACKAGES=./shuffle/block
-	$(if $(PACKAGES),@$(GOTEST) $(GOTESTFLAGS) $(PACKAGES))
+# With the caller's own flags, so that make test and go test share what they compile. In the gate these are the flags of
+# the build.
+.PHONY: test
+test: check-go $(REPORTER) ## Run the quick tests, which need only Go; the same as go test ./...
+	@GOFLAGS="$$CALLER_GOFLAGS" CGO_ENABLED=$(CALLER_CGO) $(GOTEST) $(GOTESTFLAGS) $(or $(PACKAGES),./...)
 
 .PHONY: tool-parts test-tools
 tool-parts: check-go

@@ -10,8 +10,7 @@ PROTOC_GEN_GO_GRPC := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2
 TEMPL              := github.com/a-h/templ/cmd/templ@v0.3.1118
 # Writes the results of tests as JUnit files, for CI.
 GOTESTSUM          := gotest.tools/gotestsum@v1.13.0
-# The S3 server of the tests, which build it if it is missing (storage/s3test has
-# the same version).
+# The S3 server of the tests.
 VERSITYGW          := github.com/versity/versitygw/cmd/versitygw@v1.8.0
 # The S3 server on which the tests of tables run Sluice next to deltalake.
 MINIO              := 2025.01.20.14.49.07
@@ -50,7 +49,7 @@ python/.venv/.installed: python/requirements-dev.txt | check-python
 	@$(PIP) install --no-compile -r $<
 	@touch $@
 
-# Packages that make test does not need.
+# Packages that only some parts need.
 python/.venv/.spark python/.venv/.tables python/.venv/.docs: python/.venv/.%: python/requirements-%.txt python/.venv/.installed
 	@echo 'installing $< into python/.venv'
 	@$(PIP) install --no-compile -r $<

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -66,8 +67,8 @@ func hang(ctx context.Context, a core.PlanJob) error {
 	return ctx.Err()
 }
 
-//sluice:part gate
 func TestAPlanThatHangsHoldsUpNoOtherAndSurvivesOrderlyStops(t *testing.T) {
+	testpart.Only(t, "gate")
 	path := filepath.Join(t.TempDir(), "j.db")
 	r := startPlanning(t, path, hang)
 	hanging := r.submitNamed("hanging")

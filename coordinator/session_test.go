@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/proto/transport"
@@ -38,8 +39,8 @@ func (s faultySession) Recv() (message.ToCoordinator, error) {
 	return m, err
 }
 
-//sluice:part gate
 func TestAPanicInASessionIsAFailure(t *testing.T) {
+	testpart.Only(t, "gate")
 	r := start(t, filepath.Join(t.TempDir(), "j.db"), &fakeWork{})
 	if err := r.pipe.Close(); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/internal/loopback"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/proto/certs"
@@ -175,8 +176,8 @@ func (c *coordinators) submit(i int, spec model.JobSpec) (id model.JobID) {
 	return id
 }
 
-//sluice:part gate race platforms
 func TestNobodyBeginsAloneAndALeaderIsReplaced(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	c := newCoordinators(t, 3)
 	c.start(0)
 	c.start(1)
@@ -239,8 +240,8 @@ func TestAJobWaitsForExecutorsAsLongAsToldTo(t *testing.T) {
 	}
 }
 
-//sluice:part gate race platforms
 func TestAServerWhoseDiskIsLostIsReplaced(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	c := newCoordinators(t, 3)
 	for i := range 3 {
 		c.start(i)

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 )
 
 // TestTheCoordinatorContinuesAFailedJob submits jobs that first fail, without a client that submits the next one.
-//
-//sluice:part gate race platforms
 func TestTheCoordinatorContinuesAFailedJob(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	c := startCluster(t, 1, nil)
 	dir := t.TempDir()
 	var b strings.Builder

@@ -6,15 +6,15 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/history"
 	"github.com/sluice-engine/sluice/proto/transport"
 )
 
 // The first leader cannot write the history, as if it had died between the end of the job and its record.
-//
-//sluice:part gate race platforms
 func TestTheNextLeaderWritesTheRecord(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	place := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(place, nil, 0o600); err != nil {
 		t.Fatal(err)

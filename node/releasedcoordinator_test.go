@@ -16,6 +16,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/proto/transport"
@@ -24,27 +25,26 @@ import (
 
 // TestJournalOfTheFourthReleaseContinues starts a coordinator in the data directory that one of 675f2928 has left when
 // it was killed. Its five jobs have entries of the versions 9 to 13; test/released/samples_test.go shows their options.
-//
-//sluice:part gate
 func TestJournalOfTheFourthReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
 	continueJournal(t, "675f2928", model.VersionTables,
 		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3})
 }
 
-//sluice:part gate
 func TestJournalOfTheFifthReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
 	continueJournal(t, "5bd55cf9", model.VersionRepairs,
 		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1})
 }
 
-//sluice:part gate
 func TestJournalOfTheSixthReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
 	continueJournal(t, "b5b0e890", model.VersionPageOrder,
 		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2})
 }
 
-//sluice:part gate
 func TestJournalOfTheSeventhReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
 	continueJournal(t, "3e04a460", model.VersionVariants, map[string]int64{
 		"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2, "cells": 3})
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/proto/certs"
@@ -117,9 +118,8 @@ func (c secureCluster) run(jobs *transport.JobsClient, each func(model.JobStatus
 
 // All certificates are replaced by those of a new CA while a job runs, in the steps that docs/operate/clusters.md
 // states.
-//
-//sluice:part gate race platforms
 func TestCertificatesAreReplacedDuringAJob(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	old, next := certificates(t), certificates(t)
 	dir := t.TempDir()
 	roles := []string{"coordinator", "executor"}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -32,8 +33,8 @@ func TestFieldsNextToTheRowsOfJSONAreNotOverwrittenUnasked(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestManyColumnsNameTheMemoryThatIsEnough(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	if testing.Short() {
 		t.Skip("14,000 columns take long with the race detector")
 	}

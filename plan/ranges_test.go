@@ -11,6 +11,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -28,9 +29,8 @@ func (c *openCounter) Open(name string) (vfs.File, error) {
 }
 
 // The input has 79 million rows, more than a sample reads. Its files are links, whose directories give them other keys.
-//
-//sluice:part slow
 func TestRangesComeFromAllOfTheInput(t *testing.T) {
+	testpart.Only(t, "slow")
 	const files, rows = 1200, 64 << 10
 	random := rand.New(rand.NewPCG(1, 1))
 	texts := make([]string, rows)

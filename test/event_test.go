@@ -16,7 +16,7 @@ const (
 	eventTypes = 500
 )
 
-//sluice:part test platforms
+//sluice:part gate platforms
 func TestEventJobInOneProcess(t *testing.T) {
 	t.Parallel()
 	in := events(t, eventRows, eventFiles)
@@ -58,7 +58,7 @@ func TestEventJobCutsFilesAtTheTargetSize(t *testing.T) {
 	}
 }
 
-//sluice:part test platforms
+//sluice:part gate platforms
 func TestEventJobOnThreeExecutors(t *testing.T) {
 	t.Parallel()
 	in := events(t, eventRows, eventFiles)

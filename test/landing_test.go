@@ -109,7 +109,7 @@ func (z *zone) versions() int {
 	return len(found)
 }
 
-//sluice:part test race
+//sluice:part gate race
 func TestLandingZone(t *testing.T) {
 	t.Parallel()
 	z := newZone(t, byKind).filled()

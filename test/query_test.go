@@ -171,7 +171,7 @@ func TestCommandInPlaceOfAQuery(t *testing.T) {
 	}
 }
 
-//sluice:part test race
+//sluice:part gate race
 func TestChainOfQueries(t *testing.T) {
 	t.Parallel()
 	needDuckDB(t)

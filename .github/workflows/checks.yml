@@ -45,6 +45,7 @@ jobs:
       - *python
       - run: make demo
       - run: make test
+      - run: make e2e.gate python.gate
 
   release-check:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // advice is a message that recommends a command or an option which changes data, with a test that follows it.
@@ -31,8 +32,8 @@ func addAdvice(entries ...advice) bool {
 	return true
 }
 
-//sluice:part e2e
 func TestAdviceWorks(t *testing.T) {
+	testpart.Only(t, "e2e")
 	duckDB := duckdbtest.Program(t).Path
 	for _, a := range allAdvice {
 		t.Run(a.name, func(t *testing.T) {

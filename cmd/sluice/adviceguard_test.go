@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // readOnlyVerbs change no dataset and no table. A new verb counts as one that does, until it is listed here.
@@ -56,8 +58,8 @@ var followedElsewhere = map[string]string{
 	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
 }
 
-//sluice:part slow
 func TestEveryRecommendedCommandHasATest(t *testing.T) {
+	testpart.Only(t, "slow")
 	texts, tests := readSource(t, "../..")
 	command := changingCommand()
 	var known []string

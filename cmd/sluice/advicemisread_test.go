@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/status"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -61,9 +62,8 @@ func TestARepairReportsTheFilesThatItLeaves(t *testing.T) {
 }
 
 // TestMisreadFilesOfAReleaseAreRepaired has outputs with two partitions of one file each. One file is faulty.
-//
-//sluice:part gate
 func TestMisreadFilesOfAReleaseAreRepaired(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, out := range []sampleOutput{sampleDataset("mart"), sampleDelta("delta"), sampleIceberg("db.iceberg")} {
 		t.Run(out.dir, func(t *testing.T) {
 			s := openSample(t, "misread-5bd55cf9", out)

@@ -1,14 +1,14 @@
-//sluice:part e2e
-
 package main
 
 import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestAnInvalidDecimalOfAvroIsReadAsBytes(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.avro("a.avro", 1, "amount", `{"type":"bytes","logicalType":"decimal","precision":64,"scale":127}`, avroBytes("ab"))
 	s.must("repartition a.avro --no-shuffle --out mart")
@@ -16,6 +16,7 @@ func TestAnInvalidDecimalOfAvroIsReadAsBytes(t *testing.T) {
 }
 
 func TestATypeMakesTimesOfTheNumbersOfAvro(t *testing.T) {
+	testpart.Only(t, "e2e")
 	duckDB := duckdbtest.Program(t).Path
 	for name, c := range map[string]struct {
 		schema, unit string

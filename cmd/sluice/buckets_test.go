@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // bucketedTable writes the table t with three loads of two buckets. The bucket of a row is its id modulo 2.
@@ -67,8 +69,8 @@ func wantBuckets(t *testing.T) {
 	}
 }
 
-//sluice:part gate
 func TestCompactionKeepsTheBucketsOfTrino(t *testing.T) {
+	testpart.Only(t, "gate")
 	mixed := func(load, bucket int) string {
 		return []func(int, int) string{hiveName, athenaName, trinoName}[load](load, bucket)
 	}
@@ -98,8 +100,8 @@ func TestCompactionKeepsTheBucketsOfTrino(t *testing.T) {
 	}
 }
 
-//sluice:part e2e
 func TestNumbersThatAreNoBucketsAreMerged(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const warning = "--file-buckets keep"
 	bucketedTable(t, hiveName)
 	wantOutput(t, warning, []string{"compact", "t", "--dry-run"})

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -14,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // awkwardCells are columns whose cells would change if they were read as values and printed again.
@@ -89,6 +89,7 @@ func priceIn(row map[string]string) float64 {
 }
 
 func TestCSVToCSVWritesTheCellsThatItRead(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for seed := range uint64(36) {
 		t.Chdir(t.TempDir())
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -151,6 +152,7 @@ func TestCSVToCSVWritesTheCellsThatItRead(t *testing.T) {
 }
 
 func TestCellsThatGetTheStandardForm(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const german, standard = "id;v\n1;1.234,50\n", "id;v\n2;2.50\n"
 	const toOut = "--out out --format csv --no-shuffle --csv-out-delimiter ; "
 	for _, c := range []struct{ jobs, want, note string }{
@@ -183,6 +185,7 @@ func TestCellsThatGetTheStandardForm(t *testing.T) {
 }
 
 func TestDirectoriesHaveTheStandardForm(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	writeFile(t, "in.csv", "day,price\n13.02.2026,1.50\n")
 	must(t, "repartition", "in.csv", "--out", "out", "--format", "csv", "--partition-by", "month(day),price")
@@ -193,6 +196,7 @@ func TestDirectoriesHaveTheStandardForm(t *testing.T) {
 }
 
 func TestADelimiterThatTheInputLacksGetsAWarning(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for text, warns := range map[string]bool{
 		"id,shop\n1,north\n2,south\n": true, "id;shop\n1;north\n": false, "name\nMiller, Anna\nLi\n": false,
 	} {
@@ -205,6 +209,7 @@ func TestADelimiterThatTheInputLacksGetsAWarning(t *testing.T) {
 }
 
 func TestAnEmptyLineIsNoKey(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for _, keys := range []string{"id\n1\n\n", "name\r\nAnna\r\n\r\n", "id\n\n1\n\n\n"} {
 		t.Chdir(t.TempDir())
 		must(t, "repartition", writeFile(t, "in.csv", "id,name\n1,Anna\n2,Li\n,\n"), "--out", "users")
@@ -214,6 +219,7 @@ func TestAnEmptyLineIsNoKey(t *testing.T) {
 }
 
 func TestAStrayQuoteCostsOnlyItsLine(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const first, good = "id,name\n1,\"a,b\"\n", "3,c\n4,d\n5,e\n"
 	for _, last := range []string{"", "6,\"f,g\"\n"} {
 		in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), first+"2,\"b\n"+good+last)
@@ -228,6 +234,7 @@ func TestAStrayQuoteCostsOnlyItsLine(t *testing.T) {
 }
 
 func TestOneLineJoinsNoLines(t *testing.T) {
+	testpart.Only(t, "e2e")
 	in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), "id,name,v\n1,\"a,1\n2,b,2\n3,5\",3\n4,x,4\n")
 	got := must(t, "convert", in, "-", "--format", "csv", "--csv-one-line", "--on-bad-record", "skip", "--select", "id")
 	if got != "id\n2\n3\n4\n" {
@@ -236,6 +243,7 @@ func TestOneLineJoinsNoLines(t *testing.T) {
 }
 
 func TestAStatedHeaderWithOneNameIsNoTitle(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const rows = "Anna,Rome,red\nLi,Oslo,blue\n"
 	in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), "name,,\n"+rows)
 	got := must(t, "convert", in, "-", "--format", "csv", "--csv-header")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -58,8 +59,8 @@ func TestACompactionReadsFootersOnce(t *testing.T) {
 	}
 }
 
-//sluice:part e2e
 func TestEachWayToCompactMergesAllSchemas(t *testing.T) {
+	testpart.Only(t, "e2e")
 	receipt := func(args ...string) model.Receipt {
 		must(t, append(args, "--receipt", "receipt.json")...)
 		return readReceipt(t, "receipt.json")

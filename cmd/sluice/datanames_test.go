@@ -1,13 +1,14 @@
-//sluice:part e2e
-
 package main
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestOneFileForEachValue(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("in.csv", "id,land\n1,DE\n2,FR\n3,DE\n4,\n5,null\n6,../up\n7,_x\n8,{file}\n")
 	for _, out := range []string{"auto", "staged"} {
@@ -41,6 +42,7 @@ func TestOneFileForEachValue(t *testing.T) {
 }
 
 func TestOneFileForEachInput(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("in/a.1.csv", "id,land\n2,DE\n1,FR\n")
 	s.write("in/more/{task}.csv", "id,land\n3,DE\n")
@@ -64,6 +66,7 @@ func TestOneFileForEachInput(t *testing.T) {
 }
 
 func TestNamesFromDataThatAreRefused(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("in/a.csv", "id,land\n1,DE\n2,DE\n")
 	s.write("other/a.csv", "id,land\n3,"+strings.Repeat("x", 249)+"\n")

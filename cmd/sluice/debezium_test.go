@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 import (
@@ -9,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // The commands and the filter are taken from the manual.
 func TestTheRecipeForDebeziumBeginsWithADump(t *testing.T) {
+	testpart.Only(t, "gate")
 	page, err := os.ReadFile("../../docs/guides/delete-and-upsert.md")
 	if err != nil {
 		t.Fatal(err)

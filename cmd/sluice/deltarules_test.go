@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -10,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // createDelta writes the first version of the table mart. Its arguments are JSON without brackets.
@@ -26,6 +25,7 @@ func declaredColumn(name, kind, sql string) string {
 }
 
 func TestTheLengthOfVarcharIsChecked(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	createDelta(t, `"shop"`, "", declaredColumn("code", `"string"`, "varchar(3)"),
 		declaredColumn("shop", `"string"`, "varchar(2)"),
@@ -64,6 +64,7 @@ func TestTheLengthOfVarcharIsChecked(t *testing.T) {
 }
 
 func TestAUniFormTableIsOnlyRead(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for formats, readable := range map[string]bool{"hudi, Iceberg": true, "hudi": false, "": false} {
 		t.Chdir(t.TempDir())
 		const id = `{"name":"id","type":"long","nullable":true,"metadata":{}}`

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -13,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // writeText is writeFile for a text that is compressed if the name ends in .gz.
@@ -61,6 +61,7 @@ func linesBelow(t *testing.T, dir string) (lines []string) {
 }
 
 func TestTheAdviceOfCompactKeepsText(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for _, c := range []struct {
 		name, text string // # is the number of the file
 	}{
@@ -103,6 +104,7 @@ const dialectWarning = "in another dialect"
 
 // TestAnAppendIsComparedWithTheFilesOfEarlierJobs appends with the options of the first job, and then without them.
 func TestAnAppendIsComparedWithTheFilesOfEarlierJobs(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for _, options := range [][]string{
 		nil, {"--csv-no-header"}, {"--csv-delimiter", ";"}, {"--csv-delimiter", "~"}, {"--csv-null", "NA"},
 		{"--csv-escape", `\`}, {"--compression", "zstd"}, {"--date-format", "dd/MM/yyyy"},

@@ -16,14 +16,15 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
 func TestDryRunsAgreeWithJobs(t *testing.T) { compareDryRuns(t, 120) }
 
-//sluice:part slow
 func TestDryRunsAgreeWithManyJobs(t *testing.T) {
+	testpart.Only(t, "slow")
 	counts := compareDryRuns(t, 2000)
 	for _, flag := range drawnFlags() {
 		if counts != nil && counts["--"+flag] == 0 {

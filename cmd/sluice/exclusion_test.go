@@ -1,11 +1,11 @@
-//sluice:part e2e
-
 package main
 
 import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // wantFile requires the exact content of a file.
@@ -19,6 +19,7 @@ func (s *scene) wantFile(path, want string) {
 }
 
 func TestSelectExcludesColumns(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("in/day=1/a.csv", "id,\"x, y\",Unit Price,mail\n1,2,3,m\n")
 	for terms, want := range map[string]string{
@@ -44,6 +45,7 @@ func TestSelectExcludesColumns(t *testing.T) {
 }
 
 func TestAnExcludedColumnMayDiffer(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in/a.parquet", "SELECT 1 id, [1] odd")
 	s.parquet("in/b.parquet", "SELECT 2 id, 'x' odd")
@@ -52,6 +54,7 @@ func TestAnExcludedColumnMayDiffer(t *testing.T) {
 }
 
 func TestAnExclusionKeepsLaterColumns(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("late.jsonl", strings.Repeat(`{"id":1,"mail":"m"}`+"\n", 600_000)+`{"id":2,"mail":"m","late":7}`+"\n"+
 		strings.Repeat(`{"id":1,"mail":"m"}`+"\n", 250_000))

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 var (
@@ -28,9 +30,8 @@ var (
 //
 // The seed determines the files, the commands, and before which change a process is killed. The order of concurrent
 // changes is up to the Go runtime.
-//
-//sluice:part slow race platforms
 func TestFeeds(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	counts := map[string]int{}
 	for i := range uint64(*numFeeds) {
 		seed := *firstFeed + i

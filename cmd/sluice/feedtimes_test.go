@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // wantDirectories checks the names in the dataset mart that have a value.
@@ -40,8 +42,8 @@ func textOfFile(t *testing.T, name string) string {
 	return string(b)
 }
 
-//sluice:part slow
 func TestTextOfDirectoriesBecomesDates(t *testing.T) {
+	testpart.Only(t, "slow")
 	convert := []string{"--widen", "--type", "day=date", "--date-format", "M/d/yyyy"}
 	for name, flags := range map[string][]string{
 		"append": nil, "new": {"--new", "--settle", "0s"}, "overwrite": {"--mode", "overwrite_partitions"},
@@ -86,8 +88,8 @@ func TestADirectoryThatIsNoDateIsNotConverted(t *testing.T) {
 	wantDirectories(t, "day=soon")
 }
 
-//sluice:part slow
 func TestABadValueInAPartitionColumnIsABadRecord(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, c := range []struct{ name, by, format, first, good, dir string }{
 		{"dates", "day", "parquet", "2024-05-01", "2024-05-02", "day=2024-05-02"},
 		{"a pattern", "day", "csv", "05/13/2024", "06/02/2024", "day=2024-06-02"},
@@ -112,8 +114,8 @@ func TestABadValueInAPartitionColumnIsABadRecord(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestAColumnOfAnEarlierPartitioningIsComputed(t *testing.T) {
+	testpart.Only(t, "slow")
 	for unit, want := range map[string][2]string{
 		"year": {"2024", "2025"}, "month": {"2024-05-01", "2025-06-01"}, "day": {"2024-05-02", "2025-06-03"},
 		"hour": {"2024-05-02-10", "2025-06-03-23"},
@@ -148,8 +150,8 @@ func TestAColumnWithoutARecordedTransformGetsANote(t *testing.T) {
 	wantLines(t, "id,ts_day", "1,2024-05-03", "2,")
 }
 
-//sluice:part slow
 func TestTheTypeOfTimesOfTheFirstDayIsRemembered(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, c := range []struct{ name, typ, flags, first, second, want string }{
 		{"local times", "timestamp", "--no-shuffle", "2024-05-01 10:00:00", "2024-05-02 10:00:00", "2024-05-02T10:00:00Z"},
 		{"UTC first", "timestamp", "--no-shuffle", "2024-05-01T10:00:00Z", "2024-05-02 10:00:00", "2024-05-02T10:00:00Z"},

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // A job that gives a column its first values writes all partitions again, one after the other. If it is killed in
 // between, a compaction must not convert the finished partitions back to the old type.
-//
-//sluice:part e2e
 func TestUnifyAfterAKilledChangeOfType(t *testing.T) {
+	testpart.Only(t, "e2e")
 	job := strings.Fields("repartition zone --out mart --new --settle 0 --partition-by shop")
 	var first strings.Builder
 	for id := range 4 {

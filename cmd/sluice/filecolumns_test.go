@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // csvRows returns the header and the sorted rows of a dataset, with the columns of its directories.
@@ -37,8 +38,8 @@ func monthly(t *testing.T, dir, format string) (paths []string) {
 	return paths
 }
 
-//sluice:part slow race platforms
 func TestColumnsFromPaths(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for _, format := range []string{"parquet", "csv", "ndjson", "arrow"} {
 		dir := t.TempDir()
 		paths := monthly(t, filepath.Join(dir, "in"), format)
@@ -81,8 +82,8 @@ func TestColumnsFromPathsKeepTheTypeOfTheOutput(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestColumnsFromPathsInAQuery(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	duckdb := duckdbtest.Program(t).Path
 	dir := t.TempDir()
 	paths := monthly(t, dir, "parquet")

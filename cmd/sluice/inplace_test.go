@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -14,8 +15,8 @@ func inPlace(verb, input string, options ...string) []string {
 	return slices.Concat([]string{verb, input, "--no-shuffle", "--mode", "overwrite", "--out", "mart"}, options)
 }
 
-//sluice:part gate
 func TestAnOverwriteInPlaceKeepsTheNamesOfDirectories(t *testing.T) {
+	testpart.Only(t, "gate")
 	t.Chdir(t.TempDir())
 	writeFile(t, "mart/DE/a.csv", "id,dir\n1,x\n")
 	writeFile(t, "mart/FR/a.csv", "id,dir\n2,y\n")
@@ -39,8 +40,8 @@ func TestDirectoriesThatOnlyCountGetANote(t *testing.T) {
 	wantValues(t, "id", "1", "2")
 }
 
-//sluice:part gate
 func TestPlanAndReceiptCountTheRowsThatAnOverwriteInPlaceDrops(t *testing.T) {
+	testpart.Only(t, "gate")
 	for where, want := range map[string]string{
 		"id > 0": "", "id > 2": "--where drops 2 of 3 rows", "id > 9": "warning: --where drops all rows (3)",
 	} {

@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 import (
@@ -9,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // wantWarning runs a job after its dry run, and checks whether both have a warning that matches a pattern.
@@ -24,6 +24,7 @@ func (s *scene) wantWarning(line, pattern string, want bool) {
 }
 
 func TestAnOverwriteWarnsBelowATenthOfAllRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, out := range []string{"mart", "mart --partition-by day", "mart --format csv", "mart --format delta",
 		"one.parquet --single-file"} {
 		s := newScene(t, "", "")
@@ -48,6 +49,7 @@ func TestAnOverwriteWarnsBelowATenthOfAllRows(t *testing.T) {
 }
 
 func TestAnUpsertWarnsIfAnOlderFileWins(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, c := range []struct {
 		input, older string
 		age          time.Duration
@@ -75,6 +77,7 @@ func TestAnUpsertWarnsIfAnOlderFileWins(t *testing.T) {
 }
 
 func TestAnUpsertWarnsOfAFileThatIsSentAgain(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, c := range []struct {
 		options        string
 		deletes, warns bool
@@ -97,6 +100,7 @@ func TestAnUpsertWarnsOfAFileThatIsSentAgain(t *testing.T) {
 }
 
 func TestAnUpsertWarnsOnlyIfItErasesValues(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, layout := range []string{"", "--partition-by zip", "--format delta", "--format delta --partition-by zip"} {
 		s := newScene(t, "", "")
 		job := "repartition in --out mart --mode upsert --unique-by id --type zip=string --merge-schema " + layout
@@ -113,6 +117,7 @@ func TestAnUpsertWarnsOnlyIfItErasesValues(t *testing.T) {
 }
 
 func TestAnUpsertWarnsIfItErasesAList(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	const job = "repartition in.ndjson --out mart --mode upsert --unique-by id --type 'tags=array<string>'"
 	s.write("in.ndjson", `{"id":1,"tags":["a","b"]}`+"\n"+`{"id":2}`+"\n"+`{"id":3,"tags":["c"]}`+"\n")
@@ -124,6 +129,7 @@ func TestAnUpsertWarnsIfItErasesAList(t *testing.T) {
 }
 
 func TestALoadWarnsIfAnEmptiedDatasetLosesItsPartitions(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, option := range []string{"", " --partition-by k", " --mode append"} {
 		s := newScene(t, "", "")
 		s.write("a.csv", "id,k\n1,x\n")
@@ -134,6 +140,7 @@ func TestALoadWarnsIfAnEmptiedDatasetLosesItsPartitions(t *testing.T) {
 }
 
 func TestFilesThatMayBeTwoTablesGetAWarning(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, job := range []string{"delete export --where 'id = 1'", "compact export --unique-by id"} {
 		for _, name := range []string{"products", "customers_legacy"} {
 			s := newScene(t, "", "")

@@ -1,13 +1,14 @@
-//sluice:part e2e
-
 package main
 
 import (
 	"fmt"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestNeighboursAreMergedInEachDirectory(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in.parquet", `SELECT if(i % 4 > 0, 'hot', 'rare' || i // 4 % 30) AS type, hash(i) % 5000 device,
 		md5(i::TEXT) payload FROM range(120000) t(i)`)
@@ -31,6 +32,7 @@ func TestNeighboursAreMergedInEachDirectory(t *testing.T) {
 
 // Each day has other ranges, so ranges that are merged alike for all days would leave a day undivided.
 func TestRangesAreMergedByTheRowsOfTheDirectory(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in.parquet", "SELECT i // 60000 AS day, i ts, md5(i::TEXT) payload FROM range(120000) t(i) ORDER BY 3")
 	s.must("repartition in.parquet --partition-by day --range-by ts --target-file-size 512KiB --out out")

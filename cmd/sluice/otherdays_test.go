@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
-//sluice:part slow
 func TestWarningsAboutOtherDaysKeepData(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Run("buckets", func(t *testing.T) {
 		s := newScene(t, "", "")
 		s.write("a.csv", "v\n1\n")
@@ -42,8 +44,8 @@ func TestWarningsAboutOtherDaysKeepData(t *testing.T) {
 	})
 }
 
-//sluice:part slow
 func TestAnEmptyDayOfJSONIsNoError(t *testing.T) {
+	testpart.Only(t, "slow")
 	s := newScene(t, "", "")
 	s.write("a.ndjson", `{"id":1}`+"\n")
 	s.write("empty.ndjson", "")
@@ -57,8 +59,8 @@ func TestAnEmptyDayOfJSONIsNoError(t *testing.T) {
 	s.wantDirs("m", "day=1")
 }
 
-//sluice:part slow
 func TestOneWarningHasAllColumnsOfACommand(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Chdir(t.TempDir())
 	writeDay(t, 1, "id,v,w\n1,1,1")
 	w := writeDay(t, 2, "id,v,w\n2,2.5,2.5")
@@ -72,8 +74,8 @@ func TestOneWarningHasAllColumnsOfACommand(t *testing.T) {
 	wantOneSchema(t)
 }
 
-//sluice:part slow
 func TestTextOutputsGetNoWarningAboutTypes(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Chdir(t.TempDir())
 	writeDay(t, 1, "id,v\n1,1", "--format", "csv")
 	if w := writeDay(t, 2, "id,v\n2,2.5", "--format", "csv"); len(w) > 0 {
@@ -81,8 +83,8 @@ func TestTextOutputsGetNoWarningAboutTypes(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestADayTakesTheUnitOfTheDescriptionAbove(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Chdir(t.TempDir())
 	describeMart(t, "id,v\n1,1700000000", "--type", "v=timestamp:s")
 	if w := writeDay(t, 2, "id,v\n2,1700000001"); len(w) > 0 {
@@ -95,9 +97,8 @@ func TestADayTakesTheUnitOfTheDescriptionAbove(t *testing.T) {
 }
 
 // The days are the texts of CSV files, and the commands of the last one are run. The others may have differences.
-//
-//sluice:part e2e
 func TestADayIsComparedWithDaysThatHaveItsColumns(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for name, c := range map[string]struct{ days, want []string }{
 		"no column":     {[]string{"id,v\n1,1", "id,w\n2,x", "id,v\n3,2.5"}, []string{"1", "", "2.5"}},
 		"late column":   {[]string{"id,w\n1,x", "id,v\n2,1", "id,v\n3,2.5"}, []string{"", "1", "2.5"}},
@@ -128,9 +129,8 @@ func TestADayIsComparedWithDaysThatHaveItsColumns(t *testing.T) {
 }
 
 // The description of a conversion has no forms, and the nearest day has no value.
-//
-//sluice:part slow
 func TestTheFormOfAnEarlierDayOutlastsAConversion(t *testing.T) {
+	testpart.Only(t, "slow")
 	s := newScene(t, "", "")
 	for i, amount := range []string{"", "1.241,50", "", "5.625"} {
 		s.write(fmt.Sprint(i, ".csv"), "id;amount\n1;"+amount+"\n")

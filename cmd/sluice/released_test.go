@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 // The tests in this file open and continue what released versions have written. test/released/samples_test.go shows
@@ -21,6 +19,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3test"
@@ -202,6 +201,7 @@ func (s *sample) wantTidy(dataFiles int) {
 
 // TestReleasedOutputsContinue requires that the keys, the read list and the forms of text of each output apply.
 func TestReleasedOutputsContinue(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases {
 		for _, c := range []struct {
 			name, archive string
@@ -237,6 +237,7 @@ func TestReleasedOutputsContinue(t *testing.T) {
 // TestKilledJobsOfReleasesAreSettled opens tables with the record of a job that was killed during its commit. Its row
 // must get into the table once, whether gc or the next job finds the record.
 func TestKilledJobsOfReleasesAreSettled(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases {
 		for _, c := range []struct {
 			name      string
@@ -281,6 +282,7 @@ func TestKilledJobsOfReleasesAreSettled(t *testing.T) {
 
 // TestInterruptedKeepOptionsOfReleasesIsFinished follows the command that the read list has stored.
 func TestInterruptedKeepOptionsOfReleasesIsFinished(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases[1:] {
 		s := openSample(t, "options-"+commit, sampleDataset("mart"))
 		scene := &scene{T: t, says: "rows are missing", env: map[string]string{"SLUICE_TEMP_DIR": t.TempDir()}}
@@ -292,6 +294,7 @@ func TestInterruptedKeepOptionsOfReleasesIsFinished(t *testing.T) {
 }
 
 func TestKilledExpiriesOfReleasesAreFinished(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases[1:] {
 		for record, out := range map[string]sampleOutput{
 			"_sluice.expired": sampleDelta("delta"), "data/_sluice/expiry-*": sampleIceberg("db.iceberg"),
@@ -318,6 +321,7 @@ func (s *sample) compact(options ...string) model.Receipt {
 }
 
 func TestRowsThatAReleaseHasDeletedDoNotComeBack(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases[2:] {
 		s := openSample(t, "changes-"+commit, sampleDataset("mart"))
 		s.add(0, "monday.csv", "--mode", "append", "--key", "monday", "--refill")
@@ -331,6 +335,7 @@ func TestRowsThatAReleaseHasDeletedDoNotComeBack(t *testing.T) {
 }
 
 func TestHiddenDescriptionsOfReleasesApply(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, commit := range sampledReleases[3:] {
 		s := openSample(t, "directories-"+commit, sampleOutput{})
 		s.put("tuesday.csv", sixthRow)

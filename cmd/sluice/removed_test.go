@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // appendByDay returns the command that appends a text to the dataset mart, which is partitioned by day.
@@ -37,8 +39,8 @@ func wantStatus(t *testing.T, text string, has bool) {
 	}
 }
 
-//sluice:part gate
 func TestRefillOfPartitionsOfEachType(t *testing.T) {
+	testpart.Only(t, "gate")
 	for name, values := range map[string][2]string{
 		"text": {"it's a/b", "x"}, "codes": {"01", "1"}, "numbers": {"-1", "2"}, "fractions": {"2", "2.5"},
 		"null": {"", "2"}, "empty text": {`""`, "x"}, "booleans": {"false", "true"},
@@ -67,8 +69,8 @@ func TestRefillOfPartitionsOfEachType(t *testing.T) {
 	}
 }
 
-//sluice:part gate
 func TestARefillWithoutRowsWarns(t *testing.T) {
+	testpart.Only(t, "gate")
 	t.Chdir(t.TempDir())
 	must(t, appendByDay(t, "a.csv", "id,day\n1,a\n2,typo\n", "--key", "k")...)
 	removeMatches(t, "mart/day=typo")
@@ -88,8 +90,8 @@ func TestAnInputWithoutRowsStoresNoKey(t *testing.T) {
 	wantValues(t, "id", "1", "2")
 }
 
-//sluice:part gate
 func TestAColumnThatNoFileHasIsNotWritten(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, format := range []string{"parquet", "arrow", "csv", "ndjson"} {
 		t.Run(format, func(t *testing.T) {
 			t.Chdir(t.TempDir())

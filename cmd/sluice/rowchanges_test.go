@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 import (
@@ -12,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 const upsertOrders = "repartition batch.csv --out mart --mode upsert --unique-by id --newest-by ts"
@@ -51,6 +51,7 @@ func (s *scene) onlyFile(pattern string) string {
 }
 
 func TestABatchThatLacksAColumnErasesNothing(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		const upsert = " --out mart --mode upsert --unique-by id --merge-schema"
 		s.write("short.csv", "id,type\n2,a\n")
@@ -68,6 +69,7 @@ func TestABatchThatLacksAColumnErasesNothing(t *testing.T) {
 }
 
 func TestNewFilesOfAnUpsertAreSetAsideOrReadInTheOrderOfTheirInputs(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, format := range []string{"parquet", "delta"} {
 		s := newScene(t, "", "")
 		job := "repartition z y --out mart --new --settle 0 --mode upsert --unique-by id --format " + format
@@ -82,6 +84,7 @@ func TestNewFilesOfAnUpsertAreSetAsideOrReadInTheOrderOfTheirInputs(t *testing.T
 }
 
 func TestAnEmptyTextInAPartitionIsTheKeyNull(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("batch.ndjson", `{"id":1,"ts":"2025-01-01","type":""}`+"\n")
 		const upsert = "repartition batch.ndjson --out mart --mode upsert --unique-by type,id"
@@ -91,6 +94,7 @@ func TestAnEmptyTextInAPartitionIsTheKeyNull(t *testing.T) {
 }
 
 func TestOnlyADamagedFileThatMightMatchFailsAJob(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		damaged := s.onlyFile("mart/type=a/*.parquet")
 		content, err := os.ReadFile(damaged)
@@ -107,6 +111,7 @@ func TestOnlyADamagedFileThatMightMatchFailsAJob(t *testing.T) {
 }
 
 func TestKeysAreReadWithTheTypesOfTheDatasetAndStoredNowhere(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, format := range []string{"parquet", "delta"} {
 		s := newScene(t, "", "")
 		s.env["SLUICE_HISTORY"] = "history"
@@ -133,6 +138,7 @@ func TestKeysAreReadWithTheTypesOfTheDatasetAndStoredNowhere(t *testing.T) {
 }
 
 func TestAKeyWithAnEmptyTextIsFoundInThePartitionOfNull(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("more.ndjson", `{"id":7,"ts":"2025-01-01","type":""}`+"\n")
 		s.write("keys.ndjson", `{"id":7,"type":""}`+"\n")
@@ -142,6 +148,7 @@ func TestAKeyWithAnEmptyTextIsFoundInThePartitionOfNull(t *testing.T) {
 }
 
 func TestADeleteRemovesNoRowOfAnExcludedFile(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, isTable bool) {
 		s.write("job.yaml", "mode: delete\ninput: [mart]\nout: mart\nwhere: id = 1\nexclude: [type=a]\n")
 		if isTable {
@@ -153,6 +160,7 @@ func TestADeleteRemovesNoRowOfAnExcludedFile(t *testing.T) {
 }
 
 func TestAValueOutsideOfTheSampleGivesAKeyAnotherType(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	var text strings.Builder
 	text.WriteString("id,n\n")
@@ -168,6 +176,7 @@ func TestAValueOutsideOfTheSampleGivesAKeyAnotherType(t *testing.T) {
 }
 
 func TestMistakesWithKeysAreNamed(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("batch.csv", "id,ts,type,other\n1,2026-01-01,b,1\n,2026-01-01,b,2\n")
 		s.refused(upsertOrders+" --merge-schema", exitUsage, "batch.csv", "row 2")
@@ -185,6 +194,7 @@ func TestMistakesWithKeysAreNamed(t *testing.T) {
 }
 
 func TestADeleteOfAllRowsCanBeRepeated(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.wantChanges("delete mart --where 'id > 0'", "", [4]int64{0, 0, 0, 5})
 		s.wantChanges("delete mart --where 'id > 0'", "", [4]int64{})
@@ -257,6 +267,7 @@ func (s *scene) addsOrders(isTable bool, partition, rows string) func() {
 }
 
 func TestAnUpsertIsPlannedAgainOnlyIfAnAddedFileMayHaveItsKeys(t *testing.T) {
+	testpart.Only(t, "gate")
 	for rows, replans := range map[string]int{"2,2027-01-01,c\n": 1, "99,2027-01-01,c\n": 0} {
 		inBothOutputs(t, func(s *scene, isTable bool) {
 			s.write("batch.csv", "id,ts,type\n2,2026-01-01,b\n3,2026-01-01,b\n")
@@ -273,6 +284,7 @@ func TestAnUpsertIsPlannedAgainOnlyIfAnAddedFileMayHaveItsKeys(t *testing.T) {
 }
 
 func TestAJobIsPlannedAgainIfTheFileOfAWinnerGoes(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, line := range []string{"compact mart --unique-by id --newest-by ts", upsertOrders} {
 		inBothOutputs(t, func(s *scene, isTable bool) {
 			s.write("batch.csv", "id,ts,type\n1,2024-01-01,a\n")
@@ -293,6 +305,7 @@ func TestAJobIsPlannedAgainIfTheFileOfAWinnerGoes(t *testing.T) {
 }
 
 func TestDoubtfulKeysAndNamesGetWarnings(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	s.write("a.ndjson", `{"id":1,"v":"9"}`+"\n"+`{"id":1,"v":"10"}`+"\n"+`{"id":2,"v":"1"}`+"\n")
 	s.wantSaid(s.must("repartition a.ndjson --out texts --unique-by id --newest-by v"), "9 wins against 10", true)
@@ -308,6 +321,7 @@ func TestDoubtfulKeysAndNamesGetWarnings(t *testing.T) {
 }
 
 func TestAnEmptiedDirectoryOfAnotherWriterKeepsItsPartitioning(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	s.write("batch.csv", "id,ts,type\n1,2026-01-01,b\n")
 	s.check(os.MkdirAll("mart/type=a", 0o755))

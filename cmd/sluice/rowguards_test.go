@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 import (
@@ -11,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // asParquet writes the rows of CSV text to a file, as a program without markers does.
@@ -40,6 +39,7 @@ func (s *scene) refusedByAllRowJobs(out, words string) {
 }
 
 func TestDirectoriesOfValuesAreOneDataset(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, dirs := range [][2]string{{"day=1", "day=2"}, {"1", "2"}, {"2026/01/31", "2026/Feb/01"},
 		{"2026-01-31T10", "2026-Q2"}} {
 		s := newScene(t, "", "")
@@ -52,6 +52,7 @@ func TestDirectoriesOfValuesAreOneDataset(t *testing.T) {
 }
 
 func TestDirectoriesWithTheSameColumnsStayOneDataset(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	s.asParquet("mart/north/a.parquet", "id,v\n1,a\n2,a\n")
 	s.asParquet("mart/south/a.parquet", "v,id\nb,3\n")
@@ -62,6 +63,7 @@ func TestDirectoriesWithTheSameColumnsStayOneDataset(t *testing.T) {
 }
 
 func TestAPatternIsNoDataset(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
 	s.asParquet("lake/day=1/a.parquet", "id,v\n1,a\n2,b\n")
 	for _, pattern := range []string{"'lake/*/*.parquet'", "'lake/day=[12]'", "'lake/**'"} {
@@ -79,6 +81,7 @@ func beyondTheSample(fields string) string {
 }
 
 func TestOnlyTheColumnsInTheFilesOfKeysAreTheKey(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("requests/type=a/filed=1/keys.csv", "id\n1\n")
 		for _, options := range []string{" --dry-run", "", ""} { // the last job finds no row
@@ -91,6 +94,7 @@ func TestOnlyTheColumnsInTheFilesOfKeysAreTheKey(t *testing.T) {
 }
 
 func TestALargeBatchThatLacksAColumnErasesNothing(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		const upsert, full = " --out mart --mode upsert --unique-by id", `{"id":3,"type":"b","ts":"2026-01-01"}` + "\n"
 		short := beyondTheSample(`"id":2,"type":"a"`)
@@ -107,6 +111,7 @@ func TestALargeBatchThatLacksAColumnErasesNothing(t *testing.T) {
 }
 
 func TestAStatedTypePermitsAMissingColumnInEachFormat(t *testing.T) {
+	testpart.Only(t, "gate")
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.avro("short.avro", 2, "type", `"string"`, avroBytes("a"))
 		for _, format := range []string{"avro", "csv", "ndjson", "parquet", "arrow"} {
@@ -123,6 +128,7 @@ func TestAStatedTypePermitsAMissingColumnInEachFormat(t *testing.T) {
 }
 
 func TestADatasetKeepsItsColumnsWithoutItsLastRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	const deleteAll = "delete mart --where 'id > 0'"
 	for _, c := range []struct{ layout, dir, job string }{
 		{"", "", deleteAll}, {"--partition-by type", "type=empty", deleteAll},
@@ -147,6 +153,7 @@ func TestADatasetKeepsItsColumnsWithoutItsLastRows(t *testing.T) {
 }
 
 func TestTheEmptyFileIsInAPartitionThatNamesNobody(t *testing.T) {
+	testpart.Only(t, "gate")
 	for by, dir := range map[string]string{
 		"name": "name=empty", "id": "id=-1", "n,ok": "n=0/ok=false", "zip": "zip=00", "'day(ts)'": "ts_day=1970-01-01",
 		"'hour(ts)'": "ts_hour=1970-01-01-00", "born --type born=string": "born=1970-01-01",
@@ -168,6 +175,7 @@ func TestTheEmptyFileIsInAPartitionThatNamesNobody(t *testing.T) {
 }
 
 func TestNoEmptyFileIsLeftNextToOtherPartitions(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, job := range []string{"delete mart/type=b --where 'id > 0'", "run -f job.yaml"} {
 		s := orderScene(t)
 		s.write("job.yaml", "mode: delete\ninput: [mart]\nout: mart\nwhere: id > 0\nexclude: [type=a]\n")
@@ -179,6 +187,7 @@ func TestNoEmptyFileIsLeftNextToOtherPartitions(t *testing.T) {
 }
 
 func TestAFileForEachTableIsNotDeduplicated(t *testing.T) {
+	testpart.Only(t, "gate")
 	for header, want := range map[string]int{"id,ts,name,mail": exitUsage, "id,ts,amount,tax": exitDone} {
 		s := newScene(t, "", "")
 		s.write("a.csv", "id,ts,amount,shop\n1,2,3,4\n")

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // newZone changes to a directory with the empty landing zone z.
@@ -47,8 +49,8 @@ func wantOutput(t *testing.T, want string, args []string) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestEmptyListsAndObjectsGetTheTypesOfLaterValues(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for name, days := range map[string][]string{
 		"a list after null":      {`null`, `[]`, `[1]`},
 		"an object":              {`{}`, `null`, `{"a":1,"b":["x"]}`, `{}`},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -70,8 +71,8 @@ func wantOneSchema(t *testing.T) {
 	must(t, "plan", "mart", "--no-shuffle")
 }
 
-//sluice:part slow
 func TestADayTakesTypesAndFormsOfTheDescriptionAbove(t *testing.T) {
+	testpart.Only(t, "slow")
 	for name, c := range map[string]struct {
 		first, second string
 		options, want []string // options of the first day
@@ -102,8 +103,8 @@ func TestADayTakesTypesAndFormsOfTheDescriptionAbove(t *testing.T) {
 	}
 }
 
-//sluice:part e2e
 func TestTheCommandOfAWarningGivesAllDaysOneType(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for name, c := range map[string]struct {
 		first, second string
 		options, want []string // options of the first day
@@ -138,8 +139,8 @@ func TestTheCommandOfAWarningGivesAllDaysOneType(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestADayTakesNothingFromItsNeighbour(t *testing.T) {
+	testpart.Only(t, "slow")
 	for name, c := range map[string]struct {
 		first, second string
 		options, want []string // options of the first day
@@ -168,8 +169,8 @@ func TestADayTakesNothingFromItsNeighbour(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestOptionsWinOverTheDescriptionAbove(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Chdir(t.TempDir())
 	describeMart(t, "id;v\n1;1.234,5")
 	if w := writeDay(t, 2, "id;v\n2;1.500", "--decimal", "."); len(w) > 0 {
@@ -183,9 +184,8 @@ func TestOptionsWinOverTheDescriptionAbove(t *testing.T) {
 }
 
 // A type that another partition suggests must not make a value a bad one.
-//
-//sluice:part slow
 func TestAValueThatDoesNotFitTheDescriptionAboveIsKept(t *testing.T) {
+	testpart.Only(t, "slow")
 	t.Chdir(t.TempDir())
 	describeMart(t, "id,v,w\n1,7,7", "--type", "v=int", "--type", "w=int")
 	text := "id,v,w\n" + strings.Repeat("9,9,9,9\n", 6) + "2,8,8\n3,5000000000,8"
@@ -197,8 +197,8 @@ func TestAValueThatDoesNotFitTheDescriptionAboveIsKept(t *testing.T) {
 	wantValues(t, "v", "7", "8", "5000000000")
 }
 
-//sluice:part slow
 func TestPartitionsOfOtherInputsAreComparedToo(t *testing.T) {
+	testpart.Only(t, "slow")
 	for format, texts := range map[string][]string{
 		"parquet": {"id,v\n1,10", "id,v\n2,11", "id,v\n3,2.5"},
 		"arrow":   {"id,v\n1,10", "id,v\n2,11", "id,v\n3,2.5"},
@@ -230,9 +230,8 @@ func TestOtherTablesAreNoNeighbours(t *testing.T) {
 }
 
 // A command would replace other data, remove a key, or make text of values that have a meaning.
-//
-//sluice:part slow
 func TestRareDifferencesGetNoCommand(t *testing.T) {
+	testpart.Only(t, "slow")
 	const whole, fraction = "id,v\n1,10", "id,v\n2,2.5"
 	second := func(t *testing.T, first, text string, options ...string) []string {
 		writeDay(t, 1, first)

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -16,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/duckdb"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // wantOrder requires that each row group of some files records an order, such as "a, b DESC NULLS LAST", and that
@@ -81,6 +80,7 @@ func (s *scene) added(dir, line string) []string {
 }
 
 func TestSortedFilesRecordTheirOrder(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	for i := range 3 {
 		s.parquet(fmt.Sprintf("in/%d.parquet", i), fmt.Sprintf(`SELECT {x: i, y: i} nested, i %% 7 part,
@@ -103,6 +103,7 @@ func TestSortedFilesRecordTheirOrder(t *testing.T) {
 }
 
 func TestTheRecordedOrderOfTypes(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("types.parquet", `SELECT i % 2 = 0 b, hash(i) u64, (hash(i) >> 32)::UINTEGER u32, (i % 99)::TINYINT i8,
 		(i * 1e20)::DECIMAL(38, 2) wide, i::DECIMAL(9, 2) narrow, md5(i::TEXT)::UUID uid, unhex(md5(i::TEXT)) bytes,
@@ -120,6 +121,7 @@ func TestTheRecordedOrderOfTypes(t *testing.T) {
 
 // TestACompactionKeepsRangesApart adds 40 ranges in no useful order, and merges them into a few files.
 func TestACompactionKeepsRangesApart(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 40_000)
 	s.must("repartition in.parquet --range-by id -n 40 --out ranges")
 	ranges := s.files("ranges")
@@ -151,6 +153,7 @@ func TestACompactionKeepsRangesApart(t *testing.T) {
 }
 
 func TestEachPartitionKeepsItsOrder(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 300)
 	orders := map[string]string{"p0": "state", "p1": "", "p2": "id"}
 	for _, format := range []string{"parquet", "delta"} {
@@ -174,6 +177,7 @@ func TestEachPartitionKeepsItsOrder(t *testing.T) {
 }
 
 func TestDirectionsAndNullsAreKept(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in.parquet", "SELECT nullif(i%50, 3)::INT id, 'p' part, nullif(i%7, 2)::TEXT state FROM range(900) t(i)")
 	table, flags := s.create("db.t")
@@ -201,6 +205,7 @@ func TestDirectionsAndNullsAreKept(t *testing.T) {
 }
 
 func TestAnOrderWithNullsOutlastsDeletesAndCompactions(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in.parquet", "SELECT i id, nullif(i * 7 % 50, 3) paid FROM range(900) t(i)")
 	for i := range 3 {
@@ -213,6 +218,7 @@ func TestAnOrderWithNullsOutlastsDeletesAndCompactions(t *testing.T) {
 }
 
 func TestRenamedColumnsKeepTheirOrderAndFilters(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 300)
 	table, flags := s.create("db.t", "bloom-filter-enabled.column.id", "false")
 	for range 2 {
@@ -228,6 +234,7 @@ func TestRenamedColumnsKeepTheirOrderAndFilters(t *testing.T) {
 }
 
 func TestALostOrderHasANote(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 300)
 	const add = "repartition in.parquet -n 1 --mode append --out "
 	for _, flags := range []string{"", " --sort-within state", ""} {

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -8,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestStatusDescribesAnyDirectory(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	writeFile(t, "text/day=1/a.csv", "id,name\n1,x\n")
 	must(t, "repartition", "text", "--partition-by", "day", "--format", "parquet", "--out", "mixed")
@@ -47,6 +47,7 @@ func TestStatusDescribesAnyDirectory(t *testing.T) {
 }
 
 func TestStatusOfAFileHasItsRowGroupsAndBounds(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	writeFile(t, "a.csv", "id,name\n7,x\n-2,\n3,b\n")
 	must(t, "convert", "a.csv", "a.parquet", "--compression", "none")
@@ -65,6 +66,7 @@ func TestStatusOfAFileHasItsRowGroupsAndBounds(t *testing.T) {
 }
 
 func TestNanosecondsBecomeMicrosecondsOrTheErrorNamesAWay(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	writeFile(t, "a.csv", "local,fine\n2026-01-02T03:04:05.123456,2026-01-02T03:04:05.123456789Z\n")
 	must(t, "convert", "a.csv", "a.parquet", "--type", "local=timestamp_ntz(9)", "--type", "fine=timestamp(9)")

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -9,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestVerifyReadsTextAsTheJobDid(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const days = "id,day\n1,01/02/2026\n2,03/04/2026\n"
 	for _, c := range []struct {
 		name, text string
@@ -52,6 +52,7 @@ func TestVerifyReadsTextAsTheJobDid(t *testing.T) {
 }
 
 func TestVerifyComparesTheFileOfEachRow(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	writeText(t, "in/a.csv", "id\n1\n")
 	writeText(t, "in/more/a.csv", "id\n2\n")
@@ -66,6 +67,7 @@ func TestVerifyComparesTheFileOfEachRow(t *testing.T) {
 }
 
 func TestVerifyFindsTheFormsOfEachSource(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	for source, pattern := range map[string]string{"us": "MM/dd/yyyy", "uk": "dd/MM/yyyy"} {
 		writeText(t, "in/"+source+"/a.csv", "source,day\n"+source+",01/02/2026\n")
@@ -75,6 +77,7 @@ func TestVerifyFindsTheFormsOfEachSource(t *testing.T) {
 }
 
 func TestVerifyReadsFieldsAfterTheSample(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	row := `{"id":1,"text":"` + strings.Repeat("x", 1<<10) + `"}` + "\n"
 	writeText(t, "in/a.ndjson", strings.Repeat(row, 5<<10)+`{"id":2,"late":true}`+"\n")
@@ -83,6 +86,7 @@ func TestVerifyReadsFieldsAfterTheSample(t *testing.T) {
 }
 
 func TestAQueryReadsTextInTheFormsOfItsOutput(t *testing.T) {
+	testpart.Only(t, "e2e")
 	duckdb := duckdbtest.Program(t).Path
 	query := func(sql, text string, options ...string) []string {
 		return append([]string{"query", sql, "--input", "t=" + writeText(t, "in/a.csv", text), "--out", "mart", "--duckdb",
@@ -115,6 +119,7 @@ func TestAQueryReadsTextInTheFormsOfItsOutput(t *testing.T) {
 }
 
 func TestTheFormsOfADirectoryForEachDayApply(t *testing.T) {
+	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())
 	duckdb := duckdbtest.Program(t).Path
 	const pattern = "--date-format=MM/dd/yyyy"

@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -17,6 +15,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func newTableScene(t *testing.T) *scene {
@@ -57,6 +56,7 @@ func (s *scene) wantNotes(line string, want ...string) {
 }
 
 func TestDeltaHasThePartsOfTimesOfADirectory(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	s.parquet("in.parquet", `SELECT ts::TIMESTAMPTZ ts FROM (VALUES ('2024-12-31 23:30:00-02'), (NULL),
 		('1969-12-31 23:59:59+00')) t(ts)`)
@@ -69,6 +69,7 @@ func TestDeltaHasThePartsOfTimesOfADirectory(t *testing.T) {
 }
 
 func TestEveryJobComputesTheDayOfADeltaTable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	s.must("repartition 1.csv --out lake --format delta --partition-by 'day(ts)'")
 	s.wantNotes("repartition 2.csv --out lake --mode append", "ts_day...is computed as day(ts)")
@@ -100,6 +101,7 @@ func TestEveryJobComputesTheDayOfADeltaTable(t *testing.T) {
 }
 
 func TestATableKeepsTheDayOfItsOrigin(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	s.must("repartition 1.csv --out mart --partition-by 'day(ts)'")
 	s.wantNotes("repartition mart --out lake --format delta --partition-by ts_day")
@@ -119,6 +121,7 @@ func TestATableKeepsTheDayOfItsOrigin(t *testing.T) {
 }
 
 func TestOtherMissingColumnsOfATableAreNull(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	s.write("first.csv", "id,ts,ts_day,pay_day\n1,2024-05-01 10:00:00,2024-05-01,2024-05-01\n")
 	s.must("repartition first.csv --out lake --format delta --partition-by pay_day")
@@ -128,6 +131,7 @@ func TestOtherMissingColumnsOfATableAreNull(t *testing.T) {
 
 // The tasks of such a query read their input and write the files of the table.
 func TestADividedQueryWritesATable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	t.Setenv("SLUICE_TEST_TASK_SIZE", "1")
 	s.must("query 'select id, ts, 7 n from t' --input t=1.csv --out lake --format delta --partition-by 'day(ts)'")
@@ -138,6 +142,7 @@ func TestADividedQueryWritesATable(t *testing.T) {
 }
 
 func TestNotesOnTheColumnsOfATable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	extension := arrow.NewMetadata([]string{ipc.ExtensionTypeKeyName}, []string{"shop.code"})
 	sc := arrow.NewSchema([]arrow.Field{
@@ -169,6 +174,7 @@ func TestNotesOnTheColumnsOfATable(t *testing.T) {
 }
 
 func TestANoteNamesTheColumnsThatNeedColumnMapping(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newTableScene(t)
 	s.write("1.ndjson", strings.Repeat(`{"Order ID":1,"a.b-c":1,"s":{"x=":1},"l":[{"(":1}]}`+"\n", 2))
 	s.write("2.ndjson", `{"Order ID":1,"s":{"{":1},",":1,";":1,"}":1,")":1,"a\tb":1,"a\nb":1}`+"\n")

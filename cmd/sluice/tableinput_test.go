@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -57,8 +58,8 @@ func newChangedTable(t *testing.T) changedTable {
 		then: writeFile(t, filepath.Join(dir, "then.csv"), then)}
 }
 
-//sluice:part gate race platforms
 func TestEveryLayoutHasTheRowsOfATable(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	table := newChangedTable(t)
 	for _, layout := range []string{
 		"--no-shuffle", "--partition-by state", "--range-by id -n 3 --sort-within id", "--shuffle-rows=1",
@@ -77,8 +78,8 @@ func TestEveryLayoutHasTheRowsOfATable(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestQueriesAndReadHaveTheRowsOfATable(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	table := newChangedTable(t)
 	got := must(t, "query", "select part, count(*) n from t group by all order by all", "--input", "t="+changedName,
 		"--catalog", table.catalog, "--format", "csv", "--duckdb", duckdbtest.Program(t).Path, "--temp-dir", t.TempDir())

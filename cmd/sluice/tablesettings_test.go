@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -13,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // settingsScene has a catalog, and the file in.parquet with some rows.
@@ -46,6 +45,7 @@ var waysToWrite = []string{
 }
 
 func TestRowGroupsOfATable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 30_000)
 	groups := func(table *icebergtest.Table) string {
 		return " FROM (SELECT any_value(row_group_num_rows) n, sum(total_compressed_size) bytes FROM parquet_metadata(" +
@@ -74,6 +74,7 @@ func TestRowGroupsOfATable(t *testing.T) {
 }
 
 func TestTheMemoryLimitReducesTheRowGroupsOfATable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 10)
 	_, flags := s.create("db.events", "row-group-size-bytes", "1073741824")
 	const note = "because of --memory-limit"
@@ -83,6 +84,7 @@ func TestTheMemoryLimitReducesTheRowGroupsOfATable(t *testing.T) {
 }
 
 func TestBloomFiltersOfATable(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1000)
 	filters := func(table *icebergtest.Table) string {
 		// The header of a filter has less than 32 bytes.
@@ -109,6 +111,7 @@ func TestBloomFiltersOfATable(t *testing.T) {
 
 // TestSettingsForNestedColumnsWithPhysicalNames divides pieces with nulls and lists, in a Delta table with partitions.
 func TestSettingsForNestedColumnsWithPhysicalNames(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 0)
 	id := 0
 	column := func(name, kind string) string {
@@ -134,6 +137,7 @@ func TestSettingsForNestedColumnsWithPhysicalNames(t *testing.T) {
 }
 
 func TestNotesOnSettingsAreInPlanAndReceipt(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 3)
 	createDelta(t, "", `"delta.setTransactionRetentionDuration":"interval 1 day","delta.future":"1"`,
 		`{"name":"id","type":"integer","nullable":true,"metadata":{}}`)

@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package main
 
 import (
@@ -11,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // damagedVariants is what release 0.6.0 made of three files that shred the keys user, user, and User with coupon.
@@ -48,6 +47,7 @@ func (s *scene) isShredded(dir string) bool {
 }
 
 func TestVariantsKeepTheirValues(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	for i, shredding := range shreddings {
 		name := fmt.Sprintf("/%d.parquet", i)
@@ -87,6 +87,7 @@ func TestVariantsKeepTheirValues(t *testing.T) {
 }
 
 func TestVariantsInTables(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	for i, shredding := range shreddings {
 		s.variants(fmt.Sprintf("in/%d.parquet", i), i, shredding)
@@ -109,6 +110,7 @@ func TestVariantsInTables(t *testing.T) {
 }
 
 func TestVariantsAsText(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.parquet("in.parquet", `SELECT {a: true, b: -2::TINYINT, c: -300::SMALLINT, d: -1.50, e: -100::DECIMAL(30, 2),
 		f: 0.1::FLOAT, g: 'nan'::DOUBLE, h: DATE '1969-12-31', i: TIMESTAMP '2026-01-02 03:04:05.6',
@@ -126,6 +128,7 @@ func TestVariantsAsText(t *testing.T) {
 }
 
 func TestVerifyComparesTheTypesInVariants(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.parquet("a.parquet", "SELECT {day: DATE '2026-01-02'}::VARIANT v")
 	s.parquet("b.parquet", "SELECT {day: '2026-01-02'}::VARIANT v")
@@ -133,6 +136,7 @@ func TestVerifyComparesTheTypesInVariants(t *testing.T) {
 }
 
 func TestADeleteRepairsVariants(t *testing.T) {
+	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.write("mart/1.parquet", string(damagedVariants))
 	s.must("delete mart --where id=1")

@@ -1,10 +1,13 @@
-//sluice:part e2e
-
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 func TestTheFirstOfEqualRowsStays(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.write("b.csv", "id,state\n2,b\n,\n1,a\n2,b\n,\n2,c\n")
 	s.write("a.csv", "id,state\n3,a\n1,a\n")
@@ -21,6 +24,7 @@ func TestTheFirstOfEqualRowsStays(t *testing.T) {
 }
 
 func TestEqualRowsWithNestedColumns(t *testing.T) {
+	testpart.Only(t, "e2e")
 	s := newSettingsScene(t, 1)
 	s.parquet("in.parquet", `SELECT hash(i) % 3 part, [NULL, [], [NULL], [[]], [[1], [2]], [[1, 2]]][1 + i % 6] lists,
 		[NULL, {a: NULL}, {a: ''}, {a: 'x'}][1 + (hash(i, 1) % 4)::INT] nested, MAP {'k': hash(i, 2) % 5} pairs,

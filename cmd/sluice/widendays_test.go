@@ -1,5 +1,3 @@
-//sluice:part e2e
-
 package main
 
 import (
@@ -7,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // A job that widens a type writes the old files again, except those of the partitions that it replaces.
 func TestWideningKeepsNoRowOfAReplacedDay(t *testing.T) {
+	testpart.Only(t, "e2e")
 	for _, job := range []string{
 		"repartition second.csv --mode overwrite_partitions",
 		"repartition landing --again --as-they-are landing/b.csv --settle 0 --where \"WHERE\"",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
@@ -67,9 +68,8 @@ func TestAnUnknownFieldIsAnEntryOfNoFact(t *testing.T) {
 
 // TestLongEntriesAreCut plans a job whose every list is longer than an entry; env fails the test
 // when an entry is too long, and when a replay gives another state.
-//
-//sluice:part slow
 func TestLongEntriesAreCut(t *testing.T) {
+	testpart.Only(t, "slow")
 	e := newEnv(t, Config{})
 	e.command("register a threads=2")
 	e.command("submit j1")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"pgregory.net/rapid"
@@ -482,9 +483,8 @@ func (w *world) settle() {
 }
 
 // TestRandomEvents is safety under faults, then liveness without them.
-//
-//sluice:part slow
 func TestRandomEvents(t *testing.T) {
+	testpart.Only(t, "slow")
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(rt)
 		w.counting = rapid.Bool().Draw(rt, "counting")

@@ -1,11 +1,14 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 // TestJobsEndWithoutTheStore requires that jobs end, some with a failure, if the store never answers again.
-//
-//sluice:part slow
 func TestJobsEndWithoutTheStore(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, faults := range [][]Fault{{StoreGone}, {StoreGone, EarlierVersion, CoordinatorCrash}} {
 		if r := sumOf(t, 15/slowdown, Options{Only: faults, Executors: 4}); r.Succeeded == r.Jobs && slowdown == 1 {
 			t.Errorf("%v: all %d jobs succeeded, want some that fail", faults, r.Jobs)
@@ -15,9 +18,8 @@ func TestJobsEndWithoutTheStore(t *testing.T) {
 
 // TestEarlierVersionsWithoutAccessStopNoJob requires that executors which do not classify their failures are compared,
 // too.
-//
-//sluice:part slow
 func TestEarlierVersionsWithoutAccessStopNoJob(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, f := range []Fault{NoAccess, NoRoute, FileDenied, StoreAway} {
 		if r := sumOf(t, 15/slowdown, Options{Only: []Fault{f, EarlierVersion}, Executors: 4}); r.Succeeded != r.Jobs {
 			t.Errorf("%s: %d of %d jobs succeeded, want all", f, r.Succeeded, r.Jobs)

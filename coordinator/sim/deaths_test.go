@@ -1,11 +1,14 @@
-//sluice:part slow
-
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 // TestAKillerTaskFailsItsJob requires an end after few deaths, also where each death is that of half of the cluster.
 func TestAKillerTaskFailsItsJob(t *testing.T) {
+	testpart.Only(t, "slow")
 	for executors := 1; executors <= 3; executors++ {
 		failed := 0
 		for seed := uint64(1); seed <= 20/slowdown; seed++ {
@@ -25,6 +28,7 @@ func TestAKillerTaskFailsItsJob(t *testing.T) {
 
 // TestSpotMachinesFinishTheirJobs kills both executors again and again.
 func TestSpotMachinesFinishTheirJobs(t *testing.T) {
+	testpart.Only(t, "slow")
 	if r := sumOf(t, 30/slowdown, Options{Only: []Fault{SpotWave}, Executors: 2}); r.Succeeded != r.Jobs {
 		t.Errorf("%d of %d jobs succeeded, want all", r.Succeeded, r.Jobs)
 	}
@@ -32,6 +36,7 @@ func TestSpotMachinesFinishTheirJobs(t *testing.T) {
 
 // TestOneExecutorWaitsForItsReads requires that a slow read fails no job if there is no other executor.
 func TestOneExecutorWaitsForItsReads(t *testing.T) {
+	testpart.Only(t, "slow")
 	if r := sumOf(t, 20/slowdown, Options{Only: []Fault{MountHangs}, Executors: 1}); r.Succeeded != r.Jobs {
 		t.Errorf("%d of %d jobs succeeded, want all", r.Succeeded, r.Jobs)
 	}

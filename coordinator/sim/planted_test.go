@@ -1,13 +1,12 @@
 //go:build plantedbugs
 
-//sluice:part faults
-
 package sim
 
 import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/planted"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // rareRuns has the kind of run for bugs that only few of its seeds show. Among runs of all kinds, any change of the
@@ -19,6 +18,7 @@ var rareRuns = map[planted.Bug]Options{
 
 // TestPlantedBugsAreFound requires that the simulation finds each bug in package planted within a thousand seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
+	testpart.Only(t, "faults")
 	for _, bug := range planted.Bugs {
 		t.Run(string(bug), func(t *testing.T) {
 			planted.Planted = bug

@@ -3,15 +3,16 @@ package sim
 import (
 	"bytes"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // smokeSeeds is the number of seeds that TestSeeds runs. `make sim` runs more.
 const smokeSeeds = 200 / slowdown
 
 // TestSeeds requires that some seeds violate no property and that all kinds of faults happen.
-//
-//sluice:part gate
 func TestSeeds(t *testing.T) {
+	testpart.Only(t, "gate")
 	var faults [numFaults]int
 	succeeded := 0
 	for seed := uint64(1); seed <= smokeSeeds; seed++ {
@@ -38,9 +39,8 @@ func TestSeeds(t *testing.T) {
 
 // TestSameSeedSameTrace runs seeds twice. If the traces differ, the tested code or the simulation depends on the real
 // clock, another random source or the order of a map.
-//
-//sluice:part gate
 func TestSameSeedSameTrace(t *testing.T) {
+	testpart.Only(t, "gate")
 	for seed := uint64(1); seed <= 20/slowdown; seed++ {
 		var a, b bytes.Buffer
 		Run(seed, Options{Trace: &a})
@@ -67,9 +67,8 @@ func TestNothingIsDoneTwiceWithoutAFault(t *testing.T) {
 
 // TestALeaderThatChangesCostsNoOutput requires that no map output is lost when coordinators crash or the leader
 // changes, if another one leads within the grace period.
-//
-//sluice:part gate
 func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
+	testpart.Only(t, "gate")
 	changes := 0
 	for seed := uint64(1); seed <= 100/slowdown; seed++ {
 		r := Run(seed, Options{Only: []Fault{CoordinatorCrash, LeaderChange, LogSnapshot, SlowNetwork, RepeatedReport,
@@ -86,9 +85,8 @@ func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
 }
 
 // TestLeavingLosesLittle requires that most map outputs of executors that leave are copied to others.
-//
-//sluice:part slow
 func TestLeavingLosesLittle(t *testing.T) {
+	testpart.Only(t, "slow")
 	leaves := 0
 	lost := 0
 	copies := 0
@@ -129,9 +127,8 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 }
 
 // TestOneBadExecutorStopsNoJob requires that all jobs succeed while a fault of one of four executors lasts.
-//
-//sluice:part slow
 func TestOneBadExecutorStopsNoJob(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader} {
 		t.Run(f.String(), func(t *testing.T) {
 			r := sumOf(t, 50/slowdown, Options{Only: []Fault{f}, Executors: 4})
@@ -146,9 +143,8 @@ func TestOneBadExecutorStopsNoJob(t *testing.T) {
 }
 
 // TestJobsEndBehindAFirewall requires that jobs end, some with a failure, if no executor reaches another one.
-//
-//sluice:part slow platforms
 func TestJobsEndBehindAFirewall(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	for _, faults := range [][]Fault{{Firewall}, {Firewall, EarlierVersion}} {
 		if r := sumOf(t, 30/slowdown, Options{Only: faults, Executors: 4}); r.Succeeded == r.Jobs && slowdown == 1 {
 			t.Errorf("%v: all %d jobs succeeded, want some that fail", faults, r.Jobs)
@@ -158,9 +154,8 @@ func TestJobsEndBehindAFirewall(t *testing.T) {
 
 // TestPassingFaultsCostNoWork requires that no output is lost and no attempt repeated while connections are reset for
 // some seconds, or holders are busy.
-//
-//sluice:part slow platforms
 func TestPassingFaultsCostNoWork(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	for _, f := range []Fault{ConnectionsReset, BusyHolder} {
 		t.Run(f.String(), func(t *testing.T) {
 			r := sumOf(t, 50/slowdown, Options{Only: []Fault{f}, Executors: 4})

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -55,9 +56,10 @@ var crashCases = []crashCase{
 func TestCrashAtEveryAction(t *testing.T) { crashAtEveryAction(t, vfs.OS) }
 
 // TestCrashAtEveryActionOnMacOS has the calls with which macOS makes many directories durable.
-//
-//sluice:part gate
-func TestCrashAtEveryActionOnMacOS(t *testing.T) { crashAtEveryAction(t, vfs.SimulatedMac(nil)) }
+func TestCrashAtEveryActionOnMacOS(t *testing.T) {
+	testpart.Only(t, "gate")
+	crashAtEveryAction(t, vfs.SimulatedMac(nil))
+}
 
 func crashAtEveryAction(t *testing.T, fsys vfs.FS) {
 	for _, c := range crashCases {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -116,9 +117,8 @@ func TestASuccessFileThatArrivesDuringTheExchangeStays(t *testing.T) {
 
 // TestCrashOfACompactionNextToAWriter stops a compaction at every call. Another program renames a file and removes
 // _SUCCESS: before the job, just after its commit point, or after the crash.
-//
-//sluice:part slow
 func TestCrashOfACompactionNextToAWriter(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, rel := range compactedDirs {
 		for _, when := range []commit.Step{commit.Record, commit.Finish, "recovery"} {
 			t.Run(fmt.Sprintf("%s before %s", rel, when), func(t *testing.T) {

@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/verify"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -75,8 +76,8 @@ var uses = []struct {
 	}},
 }
 
-//sluice:part slow platforms
 func TestTypes(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	head := "# Parquet types\n\nWhich types each format and each option supports. `go test ./dataset/typetable -rewrite` writes this page; the test\n" +
 		"`TestTypes/FORMAT/TYPE` or `TestTypes/FLAG/TYPE` checks each cell.\n\n" +
 		"## Formats\n\n*unchanged*: every value has the same type in the output. *every value*: all values are restored if the file is read\n" +

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/internal/pythontest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -53,9 +54,8 @@ func TestCommand(t *testing.T) {
 }
 
 // The columns of a result do not have the Arrow types of the input's columns with the same names.
-//
-//sluice:part slow race platforms
 func TestTypesOfACommand(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	q, run := commands(t)
 	if _, err := run("tee " + q.dir + "/result"); err != nil {
 		t.Fatal(err)
@@ -87,8 +87,8 @@ func TestBatchesOfACommand(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestFailedCommands(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "the secret")
 	q, run := commands(t)
 	for command, want := range map[string]string{
@@ -133,8 +133,8 @@ with pa.ipc.new_stream(sys.stdout.buffer, result.schema) as out:
     out.write_table(result)
 `
 
-//sluice:part python
 func TestCommandInPython(t *testing.T) {
+	testpart.Only(t, "python")
 	python := pythontest.Program(t, "pyarrow")
 	q := newQueried(t)
 	q.exec = true

@@ -21,6 +21,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -60,8 +61,8 @@ func randomFiles(t *testing.T, rt *rapid.T, schema *arrow.Schema) []string {
 	return files
 }
 
-//sluice:part slow race platforms
 func TestFusedAndStagedGiveTheSameRows(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))
 		want := map[string]int{}
@@ -139,9 +140,8 @@ var longTexts = arrow.NewSchema([]arrow.Field{
 
 // TestLargeRowGroupsAreReadAhead has row groups of several batches. While one batch is gathered, another goroutine
 // reads the next one.
-//
-//sluice:part slow race platforms
 func TestLargeRowGroupsAreReadAhead(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	rng := rand.New(rand.NewPCG(1, 1))
 	want := map[string]int{}
 	var files []string
@@ -175,9 +175,8 @@ func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 }
 
 // TestClosedPagesWaitInFiles has full pages that do not fit into memory, of few partitions and of many.
-//
-//sluice:part slow race platforms
 func TestClosedPagesWaitInFiles(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	rng := rand.New(rand.NewPCG(2, 1))
 	want := map[string]int{}
 	var files []string
@@ -247,8 +246,8 @@ func ids(t *testing.T, path string) (out []int64) {
 	return out
 }
 
-//sluice:part slow race platforms
 func TestFusedRowsStayInTheirOrder(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, _ := typesFiles(t, 43, 9, 400, 20)
 	for _, p := range []model.Partitioning{byValue, byHash, {Kind: model.PartitionRoundRobin, N: 150}} {
 		for _, memory := range variants[int64](300_000, 1, 120_000, 900_000) {
@@ -274,8 +273,8 @@ func TestFusedRowsStayInTheirOrder(t *testing.T) {
 	}
 }
 
-//sluice:part faults race
 func TestFusedFaultsSurfaceAndLeaveNothing(t *testing.T) {
+	testpart.Only(t, "faults", "race")
 	files, _ := typesFiles(t, 13, 3, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		for _, memory := range []int64{20_000, 64 << 20} { // with and without spills

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/gen"
 )
@@ -40,9 +41,8 @@ func TestTwoLevelsKeepTheRows(t *testing.T) {
 }
 
 // Memory determines where the runs of a map task end, and so how its pieces are encoded. The files must not show it.
-//
-//sluice:part slow race platforms
 func TestTwoLevelsWriteTheSameBytes(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	in := filepath.Join(t.TempDir(), "in")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 24_000, Files: 24, Types: 150, Seed: 1}); err != nil {
 		t.Fatal(err)

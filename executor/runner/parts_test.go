@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/permutation"
@@ -111,9 +112,8 @@ func (j *job) sortParts(t *testing.T, file, by string, least ...string) {
 
 // TestPartsAreSorted sorts ranges part by part. With little memory, the parts do not fit, and their pieces are merged.
 // Most rows are in one part, and with the bounds of the second case all are.
-//
-//sluice:part slow race platforms
 func TestPartsAreSorted(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, want := oneGroup(t, 5, 300)
 	for _, least := range variants([]string{"10", "20", "3", "8", "9"}, []string{"x", "x", "x", "y", "z"}) {
 		for _, memory := range variants[int64](40_000, 64<<20) {
@@ -140,8 +140,8 @@ func TestPartsAreSorted(t *testing.T) {
 	}
 }
 
-//sluice:part faults race
 func TestFaultsInPartsSurfaceAndLeaveNothing(t *testing.T) {
+	testpart.Only(t, "faults", "race")
 	files, _ := oneGroup(t, 2, 20)
 	t.Run("shuffled", func(t *testing.T) {
 		j := newJob(t, files, 2, model.Partitioning{})

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-engine/sluice/internal/memory"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/storage/vfs"
 
 	"github.com/sluice-engine/sluice/executor/runner"
@@ -43,8 +44,8 @@ func programmed(t *testing.T, p model.Program) (*job, func(context.Context) (mod
 	}
 }
 
-//sluice:part slow race platforms
 func TestFaultsOfPrograms(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for name, p := range map[string]model.Program{"query": {SQL: "FROM events"}, "command": {Command: "cat"}} {
 		t.Run(name, func(t *testing.T) {
 			j, run := programmed(t, p)
@@ -76,9 +77,8 @@ func TestCancelledProgram(t *testing.T) {
 }
 
 // The query returns its rows in another order after an interruption, so the files of the first attempt cannot be used.
-//
-//sluice:part slow race platforms
 func TestInterruptedQueryBeginsAgain(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	q := newQueried(t)
 	events := q.file("events.parquet", "SELECT range AS id, 'text ' || range AS text FROM range(5000)")
 	interrupted := 0

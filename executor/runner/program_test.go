@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -236,8 +237,8 @@ func TestProgramOfPartsOfAFile(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestFailedQueries(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	q := newQueried(t)
 	events := q.file("events.parquet", "SELECT range AS id, 'x' || range AS text FROM range(2000000)")
 	j := newJob(t, []string{events}, 1, model.Partitioning{Kind: model.PartitionNone})

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
 // The results are larger than one file of DuckDB, so they are read while the query runs.
-//
-//sluice:part e2e race
 func TestLargeResult(t *testing.T) {
+	testpart.Only(t, "e2e", "race")
 	q := newQueried(t)
 	thousand := q.file("thousand.parquet", "SELECT range AS id FROM range(1000)")
 	j := newJob(t, []string{thousand}, 1, model.Partitioning{Kind: model.PartitionNone})

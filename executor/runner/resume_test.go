@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-engine/sluice/executor/runner"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -51,9 +52,8 @@ func listed(t *testing.T, manifest string) map[string]bool {
 
 // TestInterruptedFusedTaskGoesOn interrupts attempts at any time, by cancelling them or by letting the process end. The
 // next attempt uses the finished files, and the output has every row once.
-//
-//sluice:part slow race platforms
 func TestInterruptedFusedTaskGoesOn(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))
 		want := map[string]int{}
@@ -108,9 +108,8 @@ func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 
 // TestFilesOfADeadAttemptAreUsed ends attempts at later and later steps, until one finishes. Attempts that end late
 // leave files, which the next attempt uses.
-//
-//sluice:part slow race platforms
 func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, want := typesFiles(t, 17, 4, 200, 3)
 	died, helped := 0, 0
 	for step := int64(20); ; step += 40 {
@@ -148,9 +147,8 @@ func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
 
 // With little memory most of 150 partitions share their pages. The key of shared pages has a number like a partition,
 // and must not get the file that an earlier attempt has written for the partition with this number.
-//
-//sluice:part slow race platforms
 func TestSharedPagesTakeOverNoFile(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, want := typesFiles(t, 17, 2, 150, 3)
 	for step := int64(20); ; step *= 2 {
 		j := newJob(t, files, len(files), model.Partitioning{Kind: model.PartitionRoundRobin, N: 150})

@@ -154,7 +154,6 @@ func sameContent(t *testing.T, got, want string) {
 	}
 }
 
-//sluice:part test race
 func TestRewriteKeepsOrderLayoutAndSchema(t *testing.T) {
 	first, want := writeTypes(t, "a.snappy.parquet", arrowparquet.WithBloomFilterEnabledFor("text", true),
 		arrowparquet.WithSortingColumns([]arrowparquet.SortingColumn{{ColumnIdx: 0, NullsFirst: true}}))

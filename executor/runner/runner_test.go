@@ -18,6 +18,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/internal/memory"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -104,8 +105,8 @@ func (j *job) wantOneFilePerValue(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestAnySizesGiveTheSameRows(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, want := typesFiles(t, 11, 5, 50, 5)
 	var hash model.ContentHash
 	rapid.Check(t, func(rt *rapid.T) {
@@ -239,8 +240,8 @@ func (j *job) leftover(t *testing.T) []string {
 	return left
 }
 
-//sluice:part slow race platforms
 func TestEveryFaultSurfacesAndLeavesNothing(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, _ := typesFiles(t, 13, 2, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		for _, p := range []model.Partitioning{byValue, {Kind: model.PartitionNone, PartitionBy: []string{"kind"}}} {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -131,9 +132,8 @@ func idsAndTexts(t testing.TB, path string) (ids []int64, texts []string) {
 
 // TestSortedOutputDoesNotDependOnThreads compares jobs with one thread and eight threads. Either no pieces overlap (id)
 // or all do (text), with and without spills.
-//
-//sluice:part slow race platforms
 func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, _ := typesFiles(t, 3, 8, 500, 12)
 	for _, by := range variants("text", "id") {
 		for _, memory := range []int64{100_000, 64 << 20} {
@@ -159,8 +159,8 @@ func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
 	}
 }
 
-//sluice:part faults race
 func TestSortedFaultsSurfaceAndLeaveNothing(t *testing.T) {
+	testpart.Only(t, "faults", "race")
 	files, _ := typesFiles(t, 13, 3, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		t.Run(fmt.Sprint("fused ", cause), func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -26,9 +27,8 @@ func (j *job) rowsByDirectory(t *testing.T) map[string][]int64 {
 
 // Values beyond the limit share pages until they are written. Both executions write the same rows to the same
 // directories as without a limit, and in order if the job sorts.
-//
-//sluice:part slow race platforms
 func TestLimitOfValuesDoesNotChangeTheOutput(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for _, seed := range variants[uint64](0, 1, 2, 3, 4, 5) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		files, want := typesFiles(t, seed, 3, 100, 30)

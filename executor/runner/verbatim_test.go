@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/file"
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -48,9 +49,8 @@ func pureFiles(t *testing.T, groupRows int,
 
 // TestPureRowGroupsAreCopied has row groups of one partition between others, with and without a page index that has the
 // positions of nulls, and with spills.
-//
-//sluice:part slow race platforms
 func TestPureRowGroupsAreCopied(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for name, props := range map[string][]parquet.WriterProperty{
 		"page index":    {parquet.WithPageIndexEnabled(true), parquet.WithBatchSize(16), parquet.WithDataPageSize(200)},
 		"no page index": {parquet.WithDictionaryDefault(false)},
@@ -96,9 +96,8 @@ func TestPureRowGroupsAreCopied(t *testing.T) {
 
 // TestSlicesOfCopiedRowGroups reads slices of a partition from map outputs that were written with little memory and
 // with much, because an output may be lost and written again in between.
-//
-//sluice:part slow race platforms
 func TestSlicesOfCopiedRowGroups(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	pure, want, _ := pureFiles(t, 150)
 	mixed, rows := typesFiles(t, 9, 3, 1500, 4)
 	for row, n := range rows {
@@ -200,9 +199,8 @@ func TestRowGroupsInAnotherCodecAreHashed(t *testing.T) {
 
 // TestUncompressedColumnsAreCopied has an uncompressed column in a compressed file, which means that the codec did not
 // make it smaller. In this test the codec would, so that the result shows whether the column was encoded again.
-//
-//sluice:part slow race platforms
 func TestUncompressedColumnsAreCopied(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	files, want, rows := pureFiles(t, 600, parquet.WithCompressionFor("text", compress.Codecs.Uncompressed),
 		parquet.WithDictionaryFor("text", false))
 	j := newJob(t, files, 3, byValue)

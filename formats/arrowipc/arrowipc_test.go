@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
 	"github.com/sluice-engine/sluice/internal/pythontest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -307,9 +308,8 @@ func damaged(t testing.TB, b []byte) ([]arrow.RecordBatch, error) {
 }
 
 // TestEveryFlippedBitIsSurvived goes through small files of every type.
-//
-//sluice:part slow platforms
 func TestEveryFlippedBitIsSurvived(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	for n, s := range recordtest.Samples() {
 		rec := s.Batch(t, recordtest.Allocator(t))
 		o := forms[n%len(forms)]
@@ -470,8 +470,8 @@ func TestFilesOfOthers(t *testing.T) {
 	}
 }
 
-//sluice:part python
 func TestPyarrowReadsWhatWeWrite(t *testing.T) {
+	testpart.Only(t, "python")
 	python := pythontest.Program(t, "pyarrow")
 	dir := t.TempDir()
 	args := []string{"testdata/check.py"}

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -232,8 +233,8 @@ func numberedRows(n int) (rows []any, want []int64) {
 	return rows, want
 }
 
-//sluice:part slow platforms
 func TestRangesReadEachRecordOnce(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	rows, want := numberedRows(8000) // more than the head of a file, also if compressed
 	for _, perBlock := range []int{7, 3000} {
 		for name, opts := range codecs() {

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -73,9 +74,8 @@ func columnsText(rng *rand.Rand, o Options, records int) string {
 }
 
 // TestNextColumns compares NextColumns with Next, for regular and for irregular records.
-//
-//sluice:part slow race platforms
 func TestNextColumns(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	sc, err := arrowlane.ToParquet(recordtest.Schema(t,
 		"i bigint, f double, t timestamp, s string, d date, n decimal(5,2), x string"))
 	if err != nil {

@@ -62,8 +62,6 @@ func TestSimpleBlocksAreDividedLikeOthers(t *testing.T) {
 }
 
 // TestCutsAreThoseOfOneScan compares Splits with a scan of one record after the other.
-//
-//sluice:part test race
 func TestCutsAreThoseOfOneScan(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 500 {

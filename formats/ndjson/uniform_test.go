@@ -54,7 +54,6 @@ func TestUniformLinesAreDividedLikeOthers(t *testing.T) {
 	}
 }
 
-//sluice:part test race
 func TestThreadsGiveTheSameSample(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	var b []byte

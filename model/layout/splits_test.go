@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -97,8 +98,8 @@ func lengthsOnly(bins []string, ranges []Range) []string {
 	return out
 }
 
-//sluice:part slow platforms
 func TestEveryRowGroupIsOwnedOnce(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	rapid.Check(t, func(t *rapid.T) {
 		files := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) File {
 			f := File{Size: 4}

@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 )
@@ -75,9 +76,8 @@ func emptyPage(t *rapid.T, leaf *schema.Column, compression compress.Compression
 }
 
 // TestEmptyPagesInCopiedRowGroups runs a job that copies row groups without decoding them, which few random jobs do.
-//
-//sluice:part slow race platforms
 func TestEmptyPagesInCopiedRowGroups(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	rapid.Check(t, func(rt *rapid.T) {
 		dir := t.TempDir()
 		in := filepath.Join(dir, "a.parquet")

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
 // TestALateValueWidensItsColumn reads a file in which the last records need other types than the sample has.
-//
-//sluice:part slow race platforms
 func TestALateValueWidensItsColumn(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	dir := t.TempDir()
 	var b strings.Builder
 	b.WriteString("id,qty,day\n")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/storage"
@@ -45,8 +46,8 @@ func fetchesOnce(t *testing.T, lake *nodetest.Lake, keys []string, execution mod
 	return st.Receipt
 }
 
-//sluice:part slow
 func TestAJobFetchesASmallObjectOnce(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, ending := range []string{"parquet", "csv", "json", "avro"} {
 		for _, execution := range []model.Execution{model.ExecutionFused, model.ExecutionStaged} {
 			lake, content := nodetest.NewLake(), nodetest.SmallFile(t, ending)
@@ -92,8 +93,8 @@ func smallTable(t *testing.T) (lake *nodetest.Lake, keys []string) {
 	return lake, keys
 }
 
-//sluice:part slow
 func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
+	testpart.Only(t, "slow")
 	lake, keys := smallTable(t)
 	o := options(t)
 	o.Stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
@@ -106,8 +107,8 @@ func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestACompactionFetchesTheFilesOfATableOnce(t *testing.T) {
+	testpart.Only(t, "slow")
 	lake, keys := smallTable(t)
 	r := fetchesOnce(t, lake, keys, "", model.JobSpec{Input: []string{"s3://lake/t"}, Out: "s3://lake/t",
 		Mode: model.ModeCompact, AssumeSafeWriters: true})

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 )
@@ -61,9 +62,8 @@ func drawJob(t *rapid.T) model.JobSpec {
 
 // TestEveryJobKeepsItsRows runs jobs of all kinds on random tables, often with so little memory that they spill, and
 // compares the rows that arrow-go finds in the output with those that were written.
-//
-//sluice:part faults race
 func TestEveryJobKeepsItsRows(t *testing.T) {
+	testpart.Only(t, "faults", "race")
 	top := t.TempDir()
 	run := 0
 	rapid.Check(t, func(t *rapid.T) {

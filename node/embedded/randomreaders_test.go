@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-engine/sluice/internal/pythontest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 )
@@ -52,9 +53,8 @@ func startReaders(t *testing.T) func(*rapid.T, map[string]any) {
 
 // TestReadersFindWhatTheyFound runs jobs of all kinds on random tables that also have categories of pandas. pandas with
 // both engines, and Polars, must find the types and values of the input in the output, and the order of its categories.
-//
-//sluice:part python
 func TestReadersFindWhatTheyFound(t *testing.T) {
+	testpart.Only(t, "python")
 	top := t.TempDir()
 	ask := startReaders(t)
 	run := 0

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/s3test"
 )
@@ -221,8 +222,8 @@ func TestManyProcessesWriteOneHistory(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestARecordHasAtMost256KiB(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	r := ended(noon, 1)
 	paths := slices.Repeat([]string{strings.Repeat("<ä", 500)}, 250)
 	r.Spec.Input, r.Receipt.Input = paths, paths

@@ -1,5 +1,3 @@
-//sluice:part keep
-
 package keep_test
 
 import (
@@ -8,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/keep"
 )
@@ -17,6 +16,7 @@ var lastDay = flag.Int("days", 500, "the last day of TestDay500CostsAsMuchAsDay5
 // TestDay500CostsAsMuchAsDay50 has an append every five minutes and a round every fifteen on both days. The other days
 // have two of each, so that the test ends.
 func TestDay500CostsAsMuchAsDay50(t *testing.T) {
+	testpart.Only(t, "keep")
 	for format, metadata := range map[string]string{"iceberg": "db.events/metadata/", "delta": "delta/_delta_log/"} {
 		t.Run(format, func(t *testing.T) {
 			t.Parallel()
@@ -53,6 +53,7 @@ func TestDay500CostsAsMuchAsDay50(t *testing.T) {
 }
 
 func TestADayWithAnAppendEachMinute(t *testing.T) {
+	testpart.Only(t, "keep")
 	const rows = 1000
 	for format, out := range outputs {
 		t.Run(format, func(t *testing.T) {
@@ -82,4 +83,7 @@ func TestADayWithAnAppendEachMinute(t *testing.T) {
 	}
 }
 
-func TestARoundOver1000UnchangedTables(t *testing.T) { checkUnchangedTables(t, 1000) }
+func TestARoundOver1000UnchangedTables(t *testing.T) {
+	testpart.Only(t, "keep")
+	checkUnchangedTables(t, 1000)
+}

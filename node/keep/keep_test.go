@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/keep"
 	"github.com/sluice-engine/sluice/node/nodetest"
@@ -259,8 +260,8 @@ func checkUnchangedTables(t *testing.T, n int) {
 	}
 }
 
-//sluice:part gate
 func TestAnUnchangedTableBecomesDueWithTime(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, format := range []string{"iceberg", "delta"} {
 		l := newLake(t, 60)
 		k := l.keeper(keep.Options{Targets: []string{outputs[format]}, Job: model.JobSpec{ExpireSnapshots: "7d"}}, time.Hour)

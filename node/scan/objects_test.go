@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/verify"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/node/scan"
@@ -55,9 +56,8 @@ var readers = map[string]func(t *testing.T, fsys vfs.FS) (int64, error){
 }
 
 // TestSmallObjectsAreFetchedTogether counts the round trips by the clock of the bubble, which only requests advance.
-//
-//sluice:part slow
 func TestSmallObjectsAreFetchedTogether(t *testing.T) {
+	testpart.Only(t, "slow")
 	const files = 300
 	for _, ending := range []string{"parquet", "csv", "json", "avro"} {
 		content := nodetest.SmallFile(t, ending)

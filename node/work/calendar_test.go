@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -74,8 +75,8 @@ func (w *tableWorld) wantMarks(want map[string]int) {
 	}
 }
 
-//sluice:part gate
 func TestFilesOfTablesStateTheirCalendar(t *testing.T) {
+	testpart.Only(t, "gate")
 	inTables(t, func(w *tableWorld) {
 		w.putDay("plain/a.parquet", gregorianFirstDay, nil)
 		w.putDay("two/a.parquet", julianFirstDay, map[string]string{sparkVersion: "2.4.8"})

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -301,8 +302,8 @@ func TestAResumedJobDoesNotAddASecondType(t *testing.T) {
 	})
 }
 
-//sluice:part gate race platforms
 func TestTheDescriptionIsCommittedWithTheRows(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, bucket := range []bool{false, true} {
 		for killAt, killed := int64(0), true; killed; killAt += 3 {
 			w := newWorld(t, bucket)

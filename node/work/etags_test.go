@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package work
 
 import (
@@ -9,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
@@ -29,6 +28,7 @@ func (g gateway) List(ctx context.Context, req storage.ListRequest) (storage.Pag
 }
 
 func TestAJobThatWouldRemoveAnObjectWithoutETagIsRefused(t *testing.T) {
+	testpart.Only(t, "gate")
 	h := newHistory(t, "bucket", 1)
 	h.other.add(h.arriving(0)...)
 	h.other.add(h.arriving(0)...)

@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package work
 
 import (
@@ -9,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
@@ -17,6 +16,7 @@ import (
 func withFileNames(s *model.JobSpec) { s.FileNameColumn = "source" }
 
 func TestGrownFilesAreSetAside(t *testing.T) {
+	testpart.Only(t, "gate")
 	long := events(1) + strings.Repeat(strings.Repeat(" ", 99)+"\n", 3000) + events(2)
 	for name, c := range map[string]struct {
 		first, to string
@@ -49,6 +49,7 @@ func TestGrownFilesAreSetAside(t *testing.T) {
 }
 
 func TestAGrownFileWhosePathAnotherOneHasTaken(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	w.put("landing/log.json", events(1))
 	w.run(w.spec())
@@ -65,6 +66,7 @@ func TestAGrownFileWhosePathAnotherOneHasTaken(t *testing.T) {
 }
 
 func TestLongerFilesThatHaveNotGrown(t *testing.T) {
+	testpart.Only(t, "gate")
 	t.Run("the first file is in place", func(t *testing.T) {
 		w := newWorld(t, false)
 		for day := 1; day <= 2; day++ {
@@ -103,6 +105,7 @@ func TestLongerFilesThatHaveNotGrown(t *testing.T) {
 
 // Files that were deleted cost no request, although each of them begins as the new files do.
 func TestDeletedFilesCostNoRequests(t *testing.T) {
+	testpart.Only(t, "gate")
 	requests := func(deleted int) int64 {
 		w := newWorld(t, true)
 		content := func(id int) string { return strings.Repeat(" ", 1000+id) + events(id) }
@@ -132,6 +135,7 @@ func TestDeletedFilesCostNoRequests(t *testing.T) {
 }
 
 func TestEqualFilesWithFileNames(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		spec := w.spec(withFileNames)
 		w.put("landing/sat.json", events(1))
@@ -154,6 +158,7 @@ func TestEqualFilesWithFileNames(t *testing.T) {
 }
 
 func TestMovedFilesWithFileNames(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		spec := w.spec(withFileNames)
 		w.put("landing/sat.json.gz", w.gzipped(events(1)))
@@ -175,6 +180,7 @@ func TestMovedFilesWithFileNames(t *testing.T) {
 }
 
 func TestRecordedDuplicatesStayWithFileNames(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/copy.json", events(3))
 	w.wantDuplicates(w.run(w.spec()), "copy.json")

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -20,9 +21,8 @@ var numHistories = flag.Int("histories", 8, "the number of seeds of TestReplacin
 
 // TestReplacingJobsNextToAnotherProgram runs each job that removes files while another program changes the output. A
 // job either has its whole effect or none, and no change of the other program is lost. The seed selects the output.
-//
-//sluice:part gate
 func TestReplacingJobsNextToAnotherProgram(t *testing.T) {
+	testpart.Only(t, "gate")
 	for seed := *firstSeed; seed < *firstSeed+uint64(*numHistories); seed++ {
 		kind := outputKinds[seed%uint64(len(outputKinds))]
 		t.Run(fmt.Sprintf("%d %s", seed, kind), func(t *testing.T) { newHistory(t, kind, seed).play() })

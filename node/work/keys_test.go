@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -166,9 +167,8 @@ func TestAKeyWithoutRowsKeepsTheFileWithTheColumns(t *testing.T) {
 
 // TestAKilledAppendIsRepeated kills an append at operations all over its run. The same job is submitted again, and
 // then the first one continues.
-//
-//sluice:part gate race platforms
 func TestAKilledAppendIsRepeated(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const numKills = 24
 	for _, first := range []bool{true, false} { // the first job of an output exchanges the directory
 		for _, bucket := range []bool{false, true} {

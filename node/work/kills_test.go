@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/landing"
 	"github.com/sluice-engine/sluice/storage/memstore"
@@ -30,9 +31,8 @@ const killsInWorld = 25
 //
 // The seed determines what is done, and after how many operations a process is killed. Which of the concurrent
 // operations of one step have happened by then is up to the Go runtime.
-//
-//sluice:part faults race
 func TestKillsLoseAndDoubleNoRow(t *testing.T) {
+	testpart.Only(t, "faults", "race")
 	killedIn := map[string]int{}
 	kills := *numKills
 	if testing.Short() {

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/status"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/overview"
 )
@@ -132,8 +133,8 @@ func TestJobsWithNewOvertakeEachOther(t *testing.T) {
 	})
 }
 
-//sluice:part gate race platforms
 func TestKilledJobsAddNewFilesToATableOnce(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	inTables(t, func(w *tableWorld) {
 		id := -1
 		for _, step := range []commit.Step{commit.Commit, commit.Record, commit.Finish} { // the first job creates it

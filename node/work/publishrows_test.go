@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
@@ -181,9 +182,8 @@ var (
 
 // TestRowsChangeInAllPartitionsOrInNone kills a publication at each of its operations. Sluice must find the old rows or
 // the new ones at once, and every reader must find the same after gc, or after the job has been continued.
-//
-//sluice:part gate
 func TestRowsChangeInAllPartitionsOrInNone(t *testing.T) {
+	testpart.Only(t, "gate")
 	deletes := func(keeps map[string][]int) handPlan { return handPlan{mode: model.ModeDelete, keeps: keeps} }
 	for _, c := range []struct {
 		name  string

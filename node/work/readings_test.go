@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package work
 
 import (
@@ -7,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -32,6 +31,7 @@ func (w *world) withTwoFilters(layout func(*model.JobSpec)) *world {
 }
 
 func TestFilesWithOtherOptionsTakeAJobEach(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		spec := w.withTwoFilters(atOnce).spec(again("type = 't1'"), keepOptions)
 		w.refuses(w.spec(again("type = 't1'")), "would remove 1 row", "--keep-options")
@@ -48,6 +48,7 @@ func TestFilesWithOtherOptionsTakeAJobEach(t *testing.T) {
 }
 
 func TestAnotherJobBetweenTheStepsDoublesNoRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).withTwoFilters(atOnce)
 	spec := w.spec(again("type = 't1'"), keepOptions)
 	w.run(spec)
@@ -59,6 +60,7 @@ func TestAnotherJobBetweenTheStepsDoublesNoRows(t *testing.T) {
 }
 
 func TestStepsCountTheRowsOfAMartWithoutPartitions(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).withTwoFilters(withoutPartitions)
 	for range 4 { // twice two jobs
 		w.run(w.spec(withoutPartitions, again(""), keepOptions))
@@ -67,6 +69,7 @@ func TestStepsCountTheRowsOfAMartWithoutPartitions(t *testing.T) {
 }
 
 func TestAgainWarnsOfRowsThatItDoesNotExpect(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.wantAmongNotes(w.run(w.spec(again(everyPartition))), "warning", false)
 	w.wantAmongNotes(w.run(w.spec(again("type = 't9'"))), "nothing is replaced", true)
@@ -97,6 +100,7 @@ func (w *world) dropReadings(versions int) {
 }
 
 func TestReadingsThatAnEarlierVersionHasDropped(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).withTwoFilters(atOnce)
 	w.dropReadings(1)
 	w.refuses(w.spec(again("type = 't1'")), "would remove 1 row")
@@ -112,6 +116,7 @@ func TestReadingsThatAnEarlierVersionHasDropped(t *testing.T) {
 }
 
 func TestAnUnfinishedJobFollowsAnotherPartitioning(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).withTwoFilters(atOnce)
 	w.run(w.spec(again("type = 't1'"), keepOptions))
 	byType := func(s *model.JobSpec) { s.PartitionBy = []string{"type"} }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -51,8 +52,8 @@ func TestARefillAddsNoPartitionThatTheKeyLacks(t *testing.T) {
 	w.wantIDs(3)
 }
 
-//sluice:part gate
 func TestNotesOnOtherKeysAndUnits(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	says := func(s model.JobSpec, want string) {
 		t.Helper()

@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package work
 
 import (
@@ -15,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -63,6 +62,7 @@ func (w *world) removes(spec model.JobSpec, partitions, rows int64) *model.Remov
 }
 
 func TestReplaceWhereReplacesExactlyItsPartitions(t *testing.T) {
+	testpart.Only(t, "gate")
 	inAllOutputs(t, func(w *tableWorld, load loader) {
 		first := load(model.ModeAppend, "", trips(1, 0, 3)+trips(2, 100, 130)+trips(3, 200, 204))
 		first.Key = "first"
@@ -93,6 +93,7 @@ func TestReplaceWhereReplacesExactlyItsPartitions(t *testing.T) {
 }
 
 func TestAPartitionThatShrinksGetsAWarning(t *testing.T) {
+	testpart.Only(t, "gate")
 	inAllOutputs(t, func(w *tableWorld, load loader) {
 		w.run(load(model.ModeOverwrite, "ts < '2025-01-01'", trips(1, 0, 21)+trips(2, 0, 20)+trips(3, 0, 5)))
 		r := w.removes(load(model.ModeOverwritePartitions, "", trips(1, 0, 2)+trips(2, 0, 2)), 2, 41)
@@ -104,6 +105,7 @@ func TestAPartitionThatShrinksGetsAWarning(t *testing.T) {
 }
 
 func TestAFilterInPlaceOfReplaceWhereGetsAWarning(t *testing.T) {
+	testpart.Only(t, "gate")
 	inAllOutputs(t, func(w *tableWorld, load loader) {
 		all := load(model.ModeOverwrite, "", trips(1, 0, 3)+trips(2, 3, 5))
 		w.run(all)
@@ -124,6 +126,7 @@ func TestAFilterInPlaceOfReplaceWhereGetsAWarning(t *testing.T) {
 }
 
 func TestReplaceWhereRefusesFilesOfAnEarlierSpec(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newIcebergWorld(t)
 	other := w.catalog.Create(t, "db.mart", nil)
 	other.Append(icebergtest.Rows(0, 3, "a"))
@@ -136,6 +139,7 @@ func TestReplaceWhereRefusesFilesOfAnEarlierSpec(t *testing.T) {
 }
 
 func TestManyFilesAreEstimatedAndDamagedOnesAreNotCounted(t *testing.T) {
+	testpart.Only(t, "gate")
 	h := newHistory(t, "bucket", 1)
 	content := h.parquetOf(0, 3)
 	for i := range 300 {
@@ -149,6 +153,7 @@ func TestManyFilesAreEstimatedAndDamagedOnesAreNotCounted(t *testing.T) {
 }
 
 func TestAnOverwriteThroughALinkKeepsTheKeysOfATable(t *testing.T) {
+	testpart.Only(t, "gate")
 	h := newHistory(t, "delta", 1)
 	first := h.loading(model.ModeAppend, "1", 0, 1).spec
 	first.Key = "first"
@@ -163,6 +168,7 @@ func TestAnOverwriteThroughALinkKeepsTheKeysOfATable(t *testing.T) {
 }
 
 func TestRowsOfSymbolicLinksAreNotDoubled(t *testing.T) {
+	testpart.Only(t, "gate")
 	h := newHistory(t, outputKinds[0], 1)
 	h.other.add(h.arriving(0)...)
 	h.put("elsewhere/a.parquet", h.parquetOf(300))
@@ -185,6 +191,7 @@ func TestRowsOfSymbolicLinksAreNotDoubled(t *testing.T) {
 }
 
 func TestAnOverwriteDestroysNoProject(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		spec := w.keyed("a", 0, 1)
 		spec.Key, spec.Mode = "", model.ModeOverwrite
@@ -220,6 +227,7 @@ func TestAnOverwriteDestroysNoProject(t *testing.T) {
 }
 
 func TestTheSuccessFileOfAReplacedPartitionGetsANote(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		w.put("landing/a.csv", "id,day\n1,1\n")
 		spec := w.spec()
@@ -260,6 +268,7 @@ func backfilled(t *testing.T, kind string, killAt int64) (*history, *proc, *job)
 
 // TestACompactionLeavesAChangedPartitionOut also kills the job after the change. It then continues, or gc ends it.
 func TestACompactionLeavesAChangedPartitionOut(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, kind := range outputKinds[:2] {
 		for killAt, killed := int64(0), true; killed; killAt += 1 + killAt/16 {
 			h, p, j := backfilled(t, kind, killAt)
@@ -283,6 +292,7 @@ func TestACompactionLeavesAChangedPartitionOut(t *testing.T) {
 
 // TestTheLastCheckTakesFewRoundTrips measures the whole step, in outputs with many files that stay.
 func TestTheLastCheckTakesFewRoundTrips(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, c := range []struct{ dirs, filesEach, others int }{{150, 2, 0}, {2, 2, 5000}, {3, 100, 5000}, {300, 2, 5000}} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, true)
@@ -307,6 +317,7 @@ func TestTheLastCheckTakesFewRoundTrips(t *testing.T) {
 }
 
 func TestANewPartitionEndsTheEmptyFileAboveIt(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		for _, mode := range []model.Mode{model.ModeError, model.ModeOverwrite, model.ModeAppend} {
 			w.put("mart/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
@@ -321,6 +332,7 @@ func TestANewPartitionEndsTheEmptyFileAboveIt(t *testing.T) {
 }
 
 func TestANewPartitionEndsTheEmptyPartition(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		for _, mode := range []model.Mode{model.ModeError, model.ModeOverwrite, model.ModeAppend} {
 			w.put("mart/day=0/type=empty/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
@@ -335,6 +347,7 @@ func TestANewPartitionEndsTheEmptyPartition(t *testing.T) {
 }
 
 func TestAnOutputWithTheEmptyFileAtItsTopIsEmpty(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		w.put("mart/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
 		w.put("mart/_SUCCESS", "")
@@ -347,6 +360,7 @@ func TestAnOutputWithTheEmptyFileAtItsTopIsEmpty(t *testing.T) {
 }
 
 func TestALoadIntoAnEmptiedOutputKeepsItsKeys(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		monday := w.keyed("monday", 1)
 		w.run(monday)
@@ -359,6 +373,7 @@ func TestALoadIntoAnEmptiedOutputKeepsItsKeys(t *testing.T) {
 }
 
 func TestAnOverwriteNamesDataOfAnotherFormat(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	w.put("mart/metrics.json", "{}")
 	w.wantNote(w.run(w.fromElsewhere(model.ModeOverwrite, 1)), "another format: metrics.json")

@@ -1,5 +1,3 @@
-//sluice:part gate
-
 package work
 
 import (
@@ -10,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -87,6 +86,7 @@ func (w *world) wantSettled(ids ...int) {
 }
 
 func TestACorrectedFileReplacesItsRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		w.filled().put("landing/a.json", events(1, 5))
 		w.run(w.spec(w.adviceOfNew(w.spec())))
@@ -97,6 +97,7 @@ func TestACorrectedFileReplacesItsRows(t *testing.T) {
 }
 
 func TestARotatedFileReplacesItsRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/a.1.json", events(1, 2, 4))
 	w.put("landing/a.1.json.gz", w.gzipped(events(1, 2, 4)))
@@ -106,6 +107,7 @@ func TestARotatedFileReplacesItsRows(t *testing.T) {
 }
 
 func TestARemovedFileLosesItsRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		w.filled().remove("landing/a.json")
 		w.run(w.spec(w.adviceOfRefusal(w.spec(asTheyAre(w, "a.json")), "--where must select")))
@@ -123,6 +125,7 @@ func TestARemovedFileLosesItsRows(t *testing.T) {
 }
 
 func TestWhereMustCoverTheRunAndTheNewRows(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	w.put("landing/a.json", events(1))
 	w.put("landing/b.json", events(2)+strings.Replace(events(4), `"t0"`, "null", 1))
@@ -136,6 +139,7 @@ func TestWhereMustCoverTheRunAndTheNewRows(t *testing.T) {
 }
 
 func TestOtherFilesThatAreGonePreventACorrection(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/c.json", events(9)) // in the partition of b.json
 	w.run(w.spec())
@@ -152,6 +156,7 @@ func TestOtherFilesThatAreGonePreventACorrection(t *testing.T) {
 }
 
 func TestAHeaderThatIsGonePreventsNoCorrection(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	const header = "id,type,ts\n"
 	w.put("landing/a.csv", header+"1,t1,2024-05-01T10:00:00Z\n")
@@ -164,6 +169,7 @@ func TestAHeaderThatIsGonePreventsNoCorrection(t *testing.T) {
 }
 
 func TestAHeaderThatWasMovedIsNotGone(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	const header = "id,type,ts\n"
 	w.put("landing/a.csv", header+"1,t1,2024-05-01T10:00:00Z\n")
@@ -176,6 +182,7 @@ func TestAHeaderThatWasMovedIsNotGone(t *testing.T) {
 }
 
 func TestAnEarlierVersionCountsAsGone(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/a.json", events(7, 8))
 	w.run(w.spec(readChanged))
@@ -186,6 +193,7 @@ func TestAnEarlierVersionCountsAsGone(t *testing.T) {
 }
 
 func TestAgainNamesTheFilesThatHaveChanged(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/a.json", events(4))
 	w.run(w.spec(w.adviceOfRefusal(w.spec(again("type = 't1'")), "1 of the 2 files")))
@@ -193,6 +201,7 @@ func TestAgainNamesTheFilesThatHaveChanged(t *testing.T) {
 }
 
 func TestADirectoryStandsForItsChangedFiles(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, true)
 	put := func(first int) (ids []int) {
 		for i := range 17 {
@@ -214,6 +223,7 @@ func TestADirectoryStandsForItsChangedFiles(t *testing.T) {
 }
 
 func TestCorrectionsOfMovedAndCopiedFiles(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.move("landing/a.json", "landing/done/a.json")
 	w.put("landing/copy.json", events(3))
@@ -228,6 +238,7 @@ func TestCorrectionsOfMovedAndCopiedFiles(t *testing.T) {
 }
 
 func TestACopyNeverStandsInForANamedFile(t *testing.T) {
+	testpart.Only(t, "gate")
 	// Only a job that finds both files can tell the last two from the original.
 	for name, isFound := range map[string]bool{"a-resent.json": false, "again/a.json": true, "a.1.json": true} {
 		everywhere(t, func(w *world) {
@@ -248,6 +259,7 @@ func TestACopyNeverStandsInForANamedFile(t *testing.T) {
 }
 
 func TestTheOriginalStandsInForANamedFile(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, name := range []string{"done/a.json", "a.1.json", "a-20240501.json", "a.json.gz"} {
 		everywhere(t, func(w *world) {
 			content := events(1, 2)
@@ -270,6 +282,7 @@ func TestTheOriginalStandsInForANamedFile(t *testing.T) {
 }
 
 func TestTheCorrectionOfACopyNamesTheOriginal(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled()
 	w.put("landing/copy.json", events(3))
 	w.run(w.spec())
@@ -284,6 +297,7 @@ func TestTheCorrectionOfACopyNamesTheOriginal(t *testing.T) {
 }
 
 func TestCorrectionsOfFilesWithoutAKnownRun(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false).filled().dropDetails()
 	w.put("landing/a.json", events(4))
 	w.refuses(w.spec(asTheyAre(w, "a.json"), again("ts_day > '2024-05-01'")), "leaves out type=t1/ts_day=2024-05-01")
@@ -292,6 +306,7 @@ func TestCorrectionsOfFilesWithoutAKnownRun(t *testing.T) {
 }
 
 func TestACorrectionKeepsTheFilterOfTheMart(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, layout := range []func(*model.JobSpec){atOnce, withoutPartitions} {
 		w := newWorld(t, false)
 		filtered := w.spec(layout, func(s *model.JobSpec) { s.Where = "id < 5" })
@@ -304,6 +319,7 @@ func TestACorrectionKeepsTheFilterOfTheMart(t *testing.T) {
 }
 
 func TestWrongPathsAreNotTakenForRemovedFiles(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		all := again(everyPartition)
 		w.filled().refuses(w.spec(all, asTheyAre(w, "typo.json")), "correct the path")
@@ -312,6 +328,7 @@ func TestWrongPathsAreNotTakenForRemovedFiles(t *testing.T) {
 }
 
 func TestCorrectionsWithoutPartitions(t *testing.T) {
+	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {
 		spec := w.spec(withoutPartitions)
 		for id := 1; id <= 2; id++ {
@@ -334,6 +351,7 @@ func TestCorrectionsWithoutPartitions(t *testing.T) {
 }
 
 func TestAnAppendDuringThePlanOfACorrectionStays(t *testing.T) {
+	testpart.Only(t, "gate")
 	w := newWorld(t, false)
 	w.put("landing/a.json", events(1))
 	w.run(w.spec(withoutPartitions))
@@ -356,6 +374,7 @@ func TestAnAppendDuringThePlanOfACorrectionStays(t *testing.T) {
 
 // The rows and the list change in one commit, so the next job finds both old or both new.
 func TestAKilledCorrectionChangesAllOrNothing(t *testing.T) {
+	testpart.Only(t, "gate")
 	for step, want := range map[commit.Step][]int{commit.Commit: {1, 2, 3}, commit.Finish: {3, 4}} {
 		w := newWorld(t, false).filled()
 		w.put("landing/a.json", events(4))

@@ -1,6 +1,10 @@
 package query
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 // The answers to these queries depend on how their text is understood. They can be divided or not: the rows are those
 // of the whole tables.
@@ -47,8 +51,8 @@ var subtleQueries = []string{
 	`SELECT city, sum(kind) AS s FROM events GROUP BY city; -- by city`,
 }
 
-//sluice:part e2e
 func TestSubtleQueries(t *testing.T) {
+	testpart.Only(t, "e2e")
 	w := events(t)
 	for _, sql := range subtleQueries {
 		t.Run(sql, func(t *testing.T) {

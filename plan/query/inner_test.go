@@ -2,6 +2,8 @@ package query
 
 import (
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // No key suits all parts of these queries, but their aggregations can be divided.
@@ -24,8 +26,8 @@ var stagedQueries = []string{
 	`WITH "q_1" AS (SELECT max(kind) AS "a b" FROM events) SELECT (SELECT min(kind) FROM events) AS x, "a b" FROM "q_1"`,
 }
 
-//sluice:part e2e
 func TestStages(t *testing.T) {
+	testpart.Only(t, "e2e")
 	w := events(t)
 	for _, sql := range stagedQueries {
 		t.Run(sql, func(t *testing.T) {
@@ -53,9 +55,8 @@ func TestStages(t *testing.T) {
 }
 
 // These queries have aggregations, too, but their stages could return other rows.
-//
-//sluice:part slow platforms
 func TestQueriesWithoutStages(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	w := events(t)
 	for name, sql := range map[string]string{
 		"sums of fractions are compared": `SELECT city FROM (SELECT city, sum(v) AS s FROM events GROUP BY city) WHERE s = (SELECT max(s) FROM (SELECT kind, sum(v) AS s FROM events GROUP BY kind))`,

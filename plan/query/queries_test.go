@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // events, devices and days have nulls and duplicates in all columns that queries compare. Fractions are multiples of
@@ -161,8 +162,8 @@ func TestFilters(t *testing.T) {
 	}
 }
 
-//sluice:part e2e
 func TestDividedQueries(t *testing.T) {
+	testpart.Only(t, "e2e")
 	w := events(t)
 	for _, q := range dividedQueries {
 		key, sql, _ := strings.Cut(q, ": ")

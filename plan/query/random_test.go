@@ -17,6 +17,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 const (
@@ -32,9 +33,8 @@ var (
 
 // TestRandomQueries compares the answers to random queries, computed in parts, with those that DuckDB gives for the
 // whole tables.
-//
-//sluice:part e2e
 func TestRandomQueries(t *testing.T) {
+	testpart.Only(t, "e2e")
 	n, first := *numQueries, *firstQuery
 	db := duckdbtest.Program(t)
 	var c counts

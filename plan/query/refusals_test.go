@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // These queries need all rows in one task.
-//
-//sluice:part slow platforms
 func TestQueriesForOneTask(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	w := events(t)
 	for sql, want := range map[string]string{
 		"SELECT count(*) AS n FROM (SELECT * FROM events LIMIT 10)":       "LIMIT needs all rows",
@@ -71,8 +72,8 @@ func TestMistakesInQueries(t *testing.T) {
 	}
 }
 
-//sluice:part slow platforms
 func TestDecisionsOfTheUser(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	w := events(t)
 	for _, test := range []struct {
 		sql     string

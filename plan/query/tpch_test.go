@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // tpch has the tables of TPC-H. The sizes are those of Parquet files at scale factor 1. The rows are few and not those
@@ -70,9 +72,8 @@ const (
 )
 
 // TestTPCH runs the 22 queries on partitions, and compares what is divided with the table in the documentation.
-//
-//sluice:part e2e
 func TestTPCH(t *testing.T) {
+	testpart.Only(t, "e2e")
 	w := tpch(t)
 	queries := tpchQueries(t)
 	lines := make([]string, len(queries))

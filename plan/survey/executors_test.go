@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/inspect"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/plantest"
 	"github.com/sluice-engine/sluice/plan/input"
@@ -64,8 +65,8 @@ func executors(t *testing.T) context.Context {
 	})
 }
 
-//sluice:part slow race
 func TestAPlanDoesNotDependOnWhoReadsTheFiles(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	const columns = "id bigint, k string, day int; "
 	for _, c := range []struct {
 		options string

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model/message"
 	sessionv1 "github.com/sluice-engine/sluice/proto/gen/sluice/session/v1"
 	"github.com/sluice-engine/sluice/proto/wire/wiretest"
@@ -87,8 +88,8 @@ func checkDown[V message.ToExecutor](t *testing.T) {
 	})
 }
 
-//sluice:part slow race platforms
 func TestDownMessagesLoseNothing(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	checkDown[message.Sources](t)
 	checkDown[message.CopyOutput](t)
 	checkDown[message.Ping](t)

@@ -1,4 +1,4 @@
-# sluice:part test
+# sluice:part gate
 """Notes have codes, and warnings become warnings of Python."""
 
 from __future__ import annotations

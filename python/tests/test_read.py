@@ -1,4 +1,4 @@
-# sluice:part test
+# sluice:part gate
 """Data sets are read as they were written."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part test
+# sluice:part gate
 """The verbs that work on files."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part test
+# sluice:part gate
 """Rows of every library and every type, in chunks and with schemas."""
 
 from __future__ import annotations

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // wholeChunks stores the rows of v in a chunk, and makes whole chunks from it.
@@ -93,8 +94,8 @@ func TestZstdGetsNoDictionaryForValuesThatRepeatOnlyInShortRuns(t *testing.T) {
 	}
 }
 
-//sluice:part slow race
 func TestWholeChunksHaveTheirRows(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	sc := testSchema()
 	for i := range sc.NumColumns() {
 		leaf := sc.Column(i)

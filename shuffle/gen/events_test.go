@@ -20,10 +20,11 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
 	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
-//sluice:part slow platforms
 func TestSameBytesWithAnyNumberOfThreads(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	sum := func(o Options) (sum [32]byte) {
 		o.Dir = filepath.Join(t.TempDir(), "out")
 		o.Rows = 20_011
@@ -171,9 +172,8 @@ func TestTheDataSetIsAsDescribed(t *testing.T) {
 
 // TestStatisticsSayWhatIsInTheColumn has a file of two row groups of several pages, whose last page is
 // not full.
-//
-//sluice:part slow platforms
 func TestStatisticsSayWhatIsInTheColumn(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	const rows = groupRows + 4109
 	dir := t.TempDir()
 	if _, err := Events(t.Context(), Options{Dir: dir, Rows: rows, Files: 1, Types: 500, Seed: 3}); err != nil {

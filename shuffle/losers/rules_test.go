@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/inspect"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -206,8 +207,8 @@ func randomSetting(t *testing.T, r *rand.Rand, e *executors) (context.Context, O
 	return t.Context(), o
 }
 
-//sluice:part slow
 func TestAllRulesEqualAMap(t *testing.T) {
+	testpart.Only(t, "slow")
 	keys := []Key{
 		{By: []string{"id"}}, {By: []string{"id"}, NewestBy: []string{"score"}},
 		{By: []string{"name"}, NewestBy: []string{"tag", "id"}}, {By: []string{"score"}, NewestBy: []string{"name"}},

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/order"
@@ -365,9 +366,8 @@ func TestFewRowsAreWrittenTwice(t *testing.T) {
 }
 
 // TestFaults lets each operation on scratch files fail in turn.
-//
-//sluice:part slow race platforms
 func TestFaults(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	s := newSetup(t, rand.New(rand.NewPCG(3, 1)), false, []string{"k"}, 9, 50, 20, block.Options{})
 	for at := 0; ; at++ {
 		dir := t.TempDir()

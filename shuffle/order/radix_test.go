@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // distributions of the numbers of keys: even, in clusters of every size, and with few different values.
@@ -100,8 +101,8 @@ func TestRadixContinuesAfterCommonPrefixes(t *testing.T) {
 	}
 }
 
-//sluice:part slow race
 func TestThreadsShareASort(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	for name, draw := range texts {
 		keys, rows := randomTexts(3*stripeRows+1, draw)
 		checkSort(t, name, 4, keys, rows)

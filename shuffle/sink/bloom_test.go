@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
 	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
@@ -22,9 +23,8 @@ func TestAFilterOfNothing(t *testing.T) {
 }
 
 // TestAFilterOfMoreValuesThanAreCounted adds values before and after the size of the filter is decided.
-//
-//sluice:part e2e
 func TestAFilterOfMoreValuesThanAreCounted(t *testing.T) {
+	testpart.Only(t, "e2e")
 	const values = maxCounted + 1000
 	b := newFilterBuilder(model.LeafBloom{Rate: bloomMistakes, MaxBytes: 8 << 20}, testSchema(t).Column(0), values)
 	value := func(i int) []byte { return binary.LittleEndian.AppendUint64(nil, uint64(i)) }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -289,8 +290,8 @@ func TestNoRowsNoFile(t *testing.T) {
 	}
 }
 
-//sluice:part slow race platforms
 func TestAbortRemovesEverything(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	for _, closed := range []bool{false, true} {
 		for i, threads := range []int{1, 4, 1, 4} {
 			if testing.Short() && threads == 1 { // the race detector needs several

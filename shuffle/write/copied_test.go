@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/parquettest"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/memory"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -175,8 +176,8 @@ func copiedFiles(t *testing.T, c job, written []byte) (copied [numSmallLeaves][]
 	return copied
 }
 
-//sluice:part slow
 func TestACompactionCopiesPagesOfValuesThatDoNotRepeat(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, codec := range []compress.Compression{compress.Codecs.Snappy, compress.Codecs.Zstd} {
 		c := smallFiles(t, 7, codec)
 		written, out := compact(t, c)
@@ -211,8 +212,8 @@ func TestACompactionCopiesPagesOfValuesThatDoNotRepeat(t *testing.T) {
 	}
 }
 
-//sluice:part slow
 func TestAJobWithOnePartitionCopiesPages(t *testing.T) {
+	testpart.Only(t, "slow")
 	for _, p := range []model.Partitioning{{Kind: model.PartitionNone}, {Kind: model.PartitionRoundRobin, N: 1}} {
 		c := smallFiles(t, 7, compress.Codecs.Snappy)
 		c.Conf.Partitioning = p
@@ -223,8 +224,8 @@ func TestAJobWithOnePartitionCopiesPages(t *testing.T) {
 	}
 }
 
-//sluice:part slow race
 func TestCopiedPagesDoNotDependOnRunsAndThreads(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	c := smallFiles(t, 12, compress.Codecs.Zstd)
 	c.Conf.PieceRows = 5*smallFileRows + 100
 	c.BatchRows = 256 // pages have rows of several batches
@@ -258,9 +259,8 @@ func TestCopiedPagesDoNotDependOnRunsAndThreads(t *testing.T) {
 }
 
 // Runs end within row groups, readers release their pages there, and pieces are spilled.
-//
-//sluice:part slow race
 func TestCopiedPagesWithLittleMemory(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	c := smallFiles(t, 20, compress.Codecs.Snappy)
 	c.RunRows, c.BatchRows = 700, 250
 	c.MemoryBytes = 512 << 10

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -54,8 +55,8 @@ func (f damagingFile) ReadAt(b []byte, offset int64) (int, error) {
 	return n, err
 }
 
-//sluice:part slow race
 func TestDamageInSpilledPartsIsFound(t *testing.T) {
+	testpart.Only(t, "slow", "race")
 	c := shuffledParts(t, 1200, 2)
 	c.Conf.Codec = "none" // only a checksum can find a changed value
 	c.MemoryBytes = 400 << 10

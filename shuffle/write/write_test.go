@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/gen"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
@@ -283,9 +284,8 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 }
 
 // The segments are large enough to be discarded in parts while later buckets are read.
-//
-//sluice:part slow race platforms
 func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	c := shuffledParts(t, 150_000, 16)
 	c.MemoryBytes = 32 << 20
 	var first []byte

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3store"
@@ -18,9 +19,8 @@ import (
 )
 
 // TestConformanceOnABadDay has every kind of passing fault all the time.
-//
-//sluice:part slow race platforms
 func TestConformanceOnABadDay(t *testing.T) {
+	testpart.Only(t, "slow", "race", "platforms")
 	server := s3test.Start(t)
 	server.Bucket(t, bucketName)
 	proxy := s3test.NewProxy(t, server.URL)
@@ -151,9 +151,8 @@ func (w *world) job() error {
 }
 
 // TestEveryRequestSurvivesOneFault plays each passing fault once for each kind of request.
-//
-//sluice:part gate race platforms
 func TestEveryRequestSurvivesOneFault(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	w := newWorld(t, nil)
 	patient := w.out
 	// On a busy machine, other requests exceed this deadline too, and need more tries.

@@ -22,11 +22,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
-// Version is the release of versitygw that tests run. .make/tools.mk pins the same release.
-const Version = "v1.8.0"
-
-const module = "github.com/versity/versitygw/cmd/versitygw"
-
 // The credentials of the server's only account.
 const (
 	AccessKey = "sluice"
@@ -40,13 +35,12 @@ type Server struct {
 	Dir string // directory that contains the buckets as directories
 }
 
-// Start runs a server on a directory of the test. If necessary it builds versitygw into the module's bin/. If that
-// fails, the test is skipped with the reason.
+// Start runs a server on a directory of the test. If versitygw is not installed, the test is skipped.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
 	binary, err := find()
 	if err != nil {
-		tb.Skipf("needs a real S3 server: %v", err)
+		tb.Skipf("needs the S3 server that `make tool-versitygw` installs: %v", err)
 	}
 	s, err := run(tb, binary, tb.TempDir())
 	if err != nil {
@@ -80,21 +74,8 @@ func Variables(endpoint string) map[string]string {
 	}
 }
 
-var build struct {
-	sync.Once
-	binary string
-	err    error
-}
-
-// find returns the path of the server's binary, and builds it if necessary.
+// find returns the path of the server's binary: that of the variable SLUICE_VERSITYGW, or that in the module's bin/.
 func find() (string, error) {
-	build.Do(func() { build.binary, build.err = install() })
-	return build.binary, build.err
-}
-
-// install does the same as `make tool-versitygw`, and writes the same stamp. The lock is for other test binaries that
-// run at the same time.
-func install() (string, error) {
 	if path := os.Getenv("SLUICE_VERSITYGW"); path != "" {
 		return path, nil
 	}
@@ -102,32 +83,7 @@ func install() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	bin := filepath.Join(root, "bin")
-	tools := filepath.Join(bin, ".tools")
-	if err := os.MkdirAll(tools, 0o777); err != nil {
-		return "", err
-	}
-	lock, err := os.Create(filepath.Join(tools, "versitygw.lock"))
-	if err != nil {
-		return "", err
-	}
-	defer lock.Close() //nolint:errcheck // nothing was written
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
-		return "", err
-	}
-	binary, stamp := filepath.Join(bin, "versitygw"), filepath.Join(tools, "versitygw@"+Version)
-	_, serr := os.Stat(stamp)
-	_, berr := os.Stat(binary)
-	if serr == nil && berr == nil {
-		return binary, nil
-	}
-	cmd := exec.Command("go", "install", module+"@"+Version)
-	cmd.Env = append(os.Environ(), "GOBIN="+bin, "GOFLAGS=", "GOWORK=off", "CGO_ENABLED=0")
-	cmd.Dir = os.TempDir()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("versitygw %s cannot be built: %w: %s", Version, err, bytes.TrimSpace(out))
-	}
-	return binary, os.WriteFile(stamp, nil, 0o666)
+	return exec.LookPath(filepath.Join(root, "bin", "versitygw"))
 }
 
 // workingDir is the directory of the package under test. Tests may change the working directory later.

@@ -7,6 +7,7 @@ import (
 	"go/build"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"io/fs"
 	"path"
@@ -126,7 +127,7 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 	}
 	between := func(from, to token.Pos) string { return text[from-f.FileStart : to-f.FileStart] }
 	header := between(f.FileStart, f.Package)
-	numUsed := 0
+	numUsed, numCalls := 0, 0
 	parts := func(comment string) string {
 		names := partsIn(comment)
 		if names != "" {
@@ -134,9 +135,13 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 		}
 		return names
 	}
+	if k == unit && countDirectives(f) > 0 {
+		return nil, fmt.Errorf(`%s has a line sluice:part, which go test would ignore: begin the test with `+
+			`testpart.Only(t, "NAME") instead`, file)
+	}
 	ofFile := parts(header)
 	if k == unit {
-		ofFile = cmp.Or(ofFile, makeTest)
+		ofFile = makeTest
 	}
 	for _, declaration := range f.Decls {
 		function, ok := declaration.(*ast.FuncDecl)
@@ -144,7 +149,12 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 			continue
 		}
 		own := ""
-		if function.Doc != nil {
+		if k == unit {
+			own = partsCalled(function)
+			if own != "" {
+				numCalls++
+			}
+		} else if function.Doc != nil {
 			own = parts(between(function.Doc.Pos(), function.Doc.End()))
 		}
 		all = append(all, test{kind: k, file: file, name: function.Name.Name,
@@ -154,7 +164,46 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 		return nil, fmt.Errorf("%s has a directive without an effect: write one line //sluice:part NAME... "+
 			"directly above a test, or before the package clause", file)
 	}
+	if k == unit && countCalls(f) != numCalls {
+		return nil, fmt.Errorf("%s calls testpart.Only where no part would find it: make the call the first statement "+
+			"of a test, with the names in quotes", file)
+	}
 	return all, nil
+}
+
+// partsCalled returns the names that the first statement of a test passes to testpart.Only.
+func partsCalled(function *ast.FuncDecl) string {
+	if len(function.Body.List) == 0 {
+		return ""
+	}
+	first, ok := function.Body.List[0].(*ast.ExprStmt)
+	if !ok {
+		return ""
+	}
+	var names []string
+	for _, argument := range argumentsOfOnly(first.X) {
+		if name, ok := argument.(*ast.BasicLit); ok {
+			names = append(names, strings.Trim(name.Value, `"`))
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// argumentsOfOnly returns nil unless the node is a call of testpart.Only.
+func argumentsOfOnly(n ast.Node) []ast.Expr {
+	if call, ok := n.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "testpart.Only" {
+		return call.Args
+	}
+	return nil
+}
+
+func countCalls(f *ast.File) (n int) {
+	for node := range ast.Preorder(f) {
+		if argumentsOfOnly(node) != nil {
+			n++
+		}
+	}
+	return n
 }
 
 func countDirectives(f *ast.File) (n int) {

@@ -1,11 +1,15 @@
 // Parts runs the gate and the parts of the release check. `make gate` and `make release-check` call it.
 //
-// A test names its part in its own file, with a line
+// A unit test belongs to `make test`, whose name here is "test", unless its first statement names other parts:
+//
+//	testpart.Only(t, "NAME", ...)
+//
+// An end-to-end test names its parts with a line
 //
 //	//sluice:part NAME...
 //
 // at the end of its comment, or before the package clause for all tests of the file that have no such line. A Python
-// file has "# sluice:part NAME". A unit test without a line belongs to `make test`, whose name here is "test".
+// file has "# sluice:part NAME".
 //
 // Usage:
 //

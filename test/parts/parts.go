@@ -20,12 +20,12 @@ type part struct {
 
 const (
 	gate = "gate"
-	// makeTest is the name of `make test` in directives. The gate runs it.
+	// makeTest is the part of the unit tests that name none. `make test` runs them, and the gate runs it.
 	makeTest = "test"
 )
 
 var parts = []part{
-	{name: gate, subject: "make test, the linters, and the tests that guard data",
+	{name: gate, subject: "make test, the linters, the main end-to-end tests, and the tests that guard data",
 		steps:      []string{"install-gate", "test", "e2e.gate unit.gate python.gate", "race-gate"},
 		background: "lint generate-check compile-race-gate"},
 	{name: "slow", subject: "the slower unit tests of tasks, readers, feeds and the simulation, and the types on macOS",

@@ -26,7 +26,7 @@ func must[T any](v T, err error) T {
 func read(file string) string { return string(must(os.ReadFile(filepath.Join("..", "..", file)))) }
 
 func TestEveryTestBelongsToAPart(t *testing.T) {
-	steps := map[string]bool{"unit.test": true, "e2e.test": true, "python.test": true}
+	steps := map[string]bool{"unit.test": true}
 	for _, p := range parts {
 		for _, target := range strings.Fields(strings.Join(p.steps, " ")) {
 			steps[target] = true
@@ -90,8 +90,8 @@ func TestDocsAndWorkflowNameEveryPart(t *testing.T) {
 func TestDirectivesSelectTests(t *testing.T) {
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
-		"a/a_test.go": "package a\nfunc TestShort() {}\n// TestLong is long.\n//\n//sluice:part faults race\n" +
-			"func TestLong() {}\nfunc Testify() {}\nfunc TestMain() {}",
+		"a/a_test.go": "package a\nfunc TestShort() {}\nfunc TestLong() {\n" +
+			`testpart.Only(t, "faults", "race") }` + "\nfunc Testify() {}\nfunc TestMain() {}",
 		"a/testdata/b_test.go":   "not Go",
 		"test/a_test.go":         "//sluice:part e2e\n\npackage a\nfunc TestA() {}\n//sluice:part gate\nfunc TestB() {}",
 		"test/b/b_test.go":       "package b\n//sluice:part e2e\nfunc TestC() {}\nfunc TestInNoPart() {}",
@@ -119,8 +119,14 @@ func TestDirectivesSelectTests(t *testing.T) {
 func TestDirectivesWithoutAnEffectAreRefused(t *testing.T) {
 	for _, comment := range []string{"// sluice:part e2e", "//sluice:parts e2e", "//sluice:part e2e\n",
 		"//sluice:part e2e\n//sluice:part race"} {
-		if _, err := goTests(unit, "a_test.go", "package a\n"+comment+"\nfunc TestA() {}"); err == nil {
+		if _, err := goTests(e2e, "a_test.go", "package a\n"+comment+"\nfunc TestA() {}"); err == nil {
 			t.Errorf("%q is accepted, want an error", comment)
+		}
+	}
+	for _, code := range []string{"//sluice:part slow\nfunc TestA() {}", `func TestA() { f(); testpart.Only(t, "slow") }`,
+		`func helper() { testpart.Only(t, "slow") }`, `func TestA() { testpart.Only(t, name) }`} {
+		if _, err := goTests(unit, "a_test.go", "package a\n"+code); err == nil {
+			t.Errorf("%q is accepted in a unit test, want an error", code)
 		}
 	}
 }
@@ -146,7 +152,7 @@ func TestConstraintsThatNoPartMeets(t *testing.T) {
 		{"a_darwin_test.go", "!portable", "faults", false},
 		{"a_windows_test.go", "!portable", "test", false},
 	} {
-		text := "//go:build " + c.constraint + "\n\n//sluice:part " + c.part + "\n\npackage a\nfunc TestA() {}"
+		text := "//go:build " + c.constraint + "\n\npackage a\n" + `func TestA() { testpart.Only(t, "` + c.part + `") }`
 		if got := runsAnywhere(must(goTests(unit, c.file, text))[0]); got != c.runs {
 			t.Errorf("%+v: got %v", c, got)
 		}
@@ -166,6 +172,9 @@ func TestAPartReportsEveryFault(t *testing.T) {
 		"listed skip": {good + begin + skip("no AVX2"), "0", "1 passed, 0 failed, 1 skipped"},
 		"other skip":  {good + begin + skip("no Java"), "0", "1 passed, 1 failed, 0 skipped"},
 		"listed text before another skip": {good + begin + skip(" a_test.go:1: no AVX&#xA; a_test.go:2: later"), "0",
+			"1 passed, 1 failed, 0 skipped"},
+		"skipped as a test of another part": {
+			begin + `"TestA"><skipped message="belongs to the part slow"/></testcase>` + begin + `"TestB"/>`, "0",
 			"1 passed, 1 failed, 0 skipped"},
 		"failed step":     {good, "1", "1 passed, 1 failed, 0 skipped"},
 		"test is missing": {begin + `"TestC"/>`, "0", "1 passed, 1 failed, 0 skipped"},

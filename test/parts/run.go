@@ -107,6 +107,7 @@ func (r *runner) run(p part) (all []result, _ error) {
 		}
 		all = append(all, r.step(r.out, reports, targets, command...)...)
 	}
+	all = slices.DeleteFunc(all, inOtherPart)
 	for i := range all {
 		all[i] = permitted.judge(all[i])
 	}

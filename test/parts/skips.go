@@ -21,6 +21,11 @@ func parseSkips(text string) (all skips) {
 	return all
 }
 
+// inOtherPart reports whether testpart.Only has skipped the test. That is no result: the test has to run in its part.
+func inOtherPart(r result) bool {
+	return r.outcome == skipped && strings.Contains(r.detail, "belongs to the part ")
+}
+
 // judge turns a skip into a failure, unless the list has its reason.
 func (s skips) judge(r result) result {
 	listed := slices.ContainsFunc(s, func(reason string) bool { return strings.Contains(r.detail, reason) })

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
@@ -242,9 +243,8 @@ func (w *world) changeClaims(change func(claim map[string]any)) {
 
 // TestEveryCrashLeavesOldOrNew stops the publisher after every request, either before or after the store has executed
 // it. The next job finds either the old or the new data, and nothing else remains.
-//
-//sluice:part gate race platforms
 func TestEveryCrashLeavesOldOrNew(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	dead := &storage.Error{Kind: storage.Invalid, Err: errors.New("the process is dead")}
 	old := []string{"mart/a/old.parquet", "mart/b/old.parquet"}
 	for mode, fresh := range map[model.Mode][]string{

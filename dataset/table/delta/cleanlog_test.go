@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -92,8 +93,8 @@ func (f *feed) expectDataFiles(want int) {
 
 var cleaning = table.ExpireOptions{CleanLog: true}
 
-//sluice:part gate
 func TestTheLogIsCleanedBeyondTheLongestRetention(t *testing.T) {
+	testpart.Only(t, "gate")
 	for _, c := range []struct {
 		properties    string
 		o             table.ExpireOptions
@@ -122,8 +123,8 @@ func TestTheLogIsCleanedBeyondTheLongestRetention(t *testing.T) {
 	}
 }
 
-//sluice:part keep
 func TestRequestsDoNotGrowWithTheLog(t *testing.T) {
+	testpart.Only(t, "keep")
 	for _, bucket := range []*memstore.Store{{PageSize: 100}, {Directories: true}} {
 		f := newFeed(t, "", bucket)
 		var requests []int

@@ -11,6 +11,7 @@ import (
 	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -74,8 +75,8 @@ func (w *world) forgetParents() {
 	})
 }
 
-//sluice:part gate
 func TestAKeyCountsUnlessMainBypassesIt(t *testing.T) {
+	testpart.Only(t, "gate")
 	const counts, absent, refused = "counts", "absent", "refused"
 	for i, c := range []struct {
 		history, want string

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/formats/avro"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -61,8 +62,8 @@ func (w *world) editHeaders(edit func(header)) {
 	w.table = w.open(w.other.Name)
 }
 
-//sluice:part gate
 func TestManifestsOfOtherWritersAreRead(t *testing.T) {
+	testpart.Only(t, "gate")
 	for name, edit := range map[string]func(header){
 		"ClickHouse: no content": func(h header) { delete(h, "content") },
 		"Impala: only the keys of Avro": func(h header) {

@@ -65,7 +65,6 @@ func unpack(src io.Reader, portable bool) ([]byte, error) {
 	return io.ReadAll(z)
 }
 
-//sluice:part test platforms
 func TestMembersOfAllLevels(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var want, file []byte

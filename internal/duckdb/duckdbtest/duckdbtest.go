@@ -34,7 +34,7 @@ func Program(tb testing.TB) *duckdb.Program {
 		_, err = p.Version(tb.Context())
 	}
 	if err != nil {
-		tb.Skipf("needs DuckDB: %v", err)
+		tb.Skipf("needs DuckDB, which `make tool-duckdb` installs: %v", err)
 	}
 	return p
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -119,8 +120,8 @@ func TestEdgesAreKeptOrHaveANote(t *testing.T) {
 	}
 }
 
-//sluice:part e2e
 func TestAnUnknownReferenceSystemStaysUnknown(t *testing.T) {
+	testpart.Only(t, "e2e")
 	optional := parquet.Repetitions.Optional
 	path := fileWith(t, geoKey, `{"version":"1.1.0","primary_column":"room","columns":{`+
 		`"room":{"encoding":"WKB","geometry_types":[],"crs":null},"site":{"encoding":"WKB","geometry_types":[]}}}`,

@@ -6,14 +6,14 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // TestTasksAreSizedByDecodedRows has a file of less than 4 MiB, whose rows take 200 MB in memory.
-//
-//sluice:part slow
 func TestTasksAreSizedByDecodedRows(t *testing.T) {
+	testpart.Only(t, "slow")
 	const rows, textBytes = 1_000_000, 200
 	db, dir := duckdbtest.Program(t), t.TempDir()
 	path := filepath.Join(dir, "e.parquet")

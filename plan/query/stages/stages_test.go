@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -79,8 +80,8 @@ func look(t *testing.T, c Config, spec model.JobSpec) (string, error) {
 	return strings.TrimSuffix(b.String(), "; "), nil
 }
 
-//sluice:part slow platforms
 func TestStagesOfQueries(t *testing.T) {
+	testpart.Only(t, "slow", "platforms")
 	db := duckdbtest.Program(t)
 	in := tables(t, db)
 	only := func(names ...string) map[string]model.InputPaths {

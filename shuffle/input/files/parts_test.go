@@ -95,8 +95,6 @@ func readAll(t *testing.T, c files.Config) (all content, sizes []int64) {
 }
 
 // TestPartsHaveTheRowsOfTheWholeFile also compares errors, their lines, and the rows that are left out.
-//
-//sluice:part test race
 func TestPartsHaveTheRowsOfTheWholeFile(t *testing.T) {
 	for seed := range uint64(8) {
 		rng := rand.New(rand.NewPCG(seed, 0))

@@ -1,5 +1,3 @@
-//sluice:part slow
-
 package sqlcatalog
 
 import (
@@ -12,9 +10,11 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/internal/postgrestest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestPostgreSQL(t *testing.T) {
+	testpart.Only(t, "slow")
 	address := postgrestest.Start(t)
 	testDatabase(t, configured(t, "postgresql+psycopg2://me:hunter2%2F@"+address+"/postgres"))
 	for uri, status := range map[string]int{
@@ -30,6 +30,7 @@ func TestPostgreSQL(t *testing.T) {
 }
 
 func TestParametersOfLibpq(t *testing.T) {
+	testpart.Only(t, "slow")
 	address := postgrestest.Start(t)
 	for query, refusal := range map[string]string{
 		"sslmode=require&channel_binding=require":            "",
@@ -50,6 +51,7 @@ func TestParametersOfLibpq(t *testing.T) {
 }
 
 func TestCommitsThroughPgBouncer(t *testing.T) {
+	testpart.Only(t, "slow")
 	ctx := t.Context()
 	c := configured(t, "postgresql://me:hunter2%2F@"+postgrestest.StartPooler(t, postgrestest.Start(t))+"/postgres")
 	testDatabase(t, c)
