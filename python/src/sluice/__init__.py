@@ -1,7 +1,12 @@
-"""Sluice writes a DataFrame as a partitioned data set of right-sized files.
+"""Write, read, convert and compact partitioned datasets, and Delta and Iceberg tables.
 
-import sluice
-sluice.write_dataset(df, "mart/", partition_by=["day"], mode="overwrite", target_file_size="128MB")
+    import sluice
+
+    sluice.write_dataset(df, "mart/", partition_by=["day"], mode="overwrite", target_file_size="128MB")
+    df = sluice.read("mart/", where="day >= '2024-05-01'").to_pandas()
+
+The functions take the flags of the `sluice` command as keyword arguments: --partition-by becomes partition_by. Run
+`sluice COMMAND --help` to see them, or start with docs/guides/python.md in this package's directory.
 """
 
 from importlib.metadata import PackageNotFoundError, version

@@ -1,4 +1,4 @@
-"""The binary that does the work."""
+"""Finds the sluice executable, which does the work."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 
 def binary() -> str:
-    """Returns the path of the binary: the one of this package, unless the variable SLUICE_BINARY names another one."""
+    """Returns the path of the sluice executable in this package. Set SLUICE_BINARY to use another one."""
     path = os.environ.get("SLUICE_BINARY") or str(Path(__file__).parent / "_bin" / "sluice")
     if not os.access(path, os.X_OK):
         raise FileNotFoundError(

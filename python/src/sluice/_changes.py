@@ -9,35 +9,35 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Evidence:
-    """What a delete has found in its new files before the commit: no row matches, and the content hashes add up."""
+    """The checks that a delete ran before it committed: no matching row is left, and no other row has changed."""
 
     hash_before: str
-    """The hash of the files that were written again. It is the sum of the other two."""
+    """The content hash of the rewritten files before the delete: the sum of the hashes of the kept and removed rows."""
     hash_after: str
     hash_removed: str
 
 
 @dataclass(frozen=True)
 class RowChanges:
-    """Exact numbers of rows and files."""
+    """How many rows and files a delete, an upsert or a deduplication has changed. All counts are exact."""
 
     inserted: int = 0
-    """Rows of the input whose keys the output lacked."""
+    """Input rows that were added, because their key was new."""
     replaced: int = 0
-    """Rows of the input that took the place of a stored row."""
+    """Input rows that replaced an existing row with the same key."""
     superseded: int = 0
-    """Rows of the input that were not written, because another row of their key wins."""
+    """Input rows that were dropped as duplicates, because another row with the same key was kept."""
     removed: int = 0
-    """Stored rows that were removed, and not replaced."""
+    """Existing rows that were deleted without a replacement."""
     ties: int = 0
-    """Keys of which a compaction has kept any one of several equally new rows."""
+    """Keys whose newest rows were tied, so that `compact` kept an arbitrary one."""
     rewritten_files: int = 0
-    """Stored files that lost some of their rows."""
+    """Existing files that were rewritten, because they lost some of their rows."""
     rewritten_bytes: int = 0
     rewritten_rows: int = 0
-    """The rows that these files have kept."""
+    """Rows that were kept in the rewritten files."""
     dropped_files: int = 0
-    """Stored files that lost all rows."""
+    """Existing files that were removed, because they lost all their rows."""
     evidence: Evidence | None = None
 
     def __str__(self) -> str:

@@ -1,4 +1,4 @@
-"""Removing rows from a data set."""
+"""Deletes rows from a dataset."""
 
 from __future__ import annotations
 
@@ -31,13 +31,23 @@ def delete(
     progress: Progress = None,
     **options: Unpack[DeleteOptions],
 ) -> Receipt:
-    """Removes the rows for which the condition where is true, or whose keys are in matching, in place.
+    """Deletes the rows that match a condition, or whose keys you list. In a plain directory, you cannot undo this.
 
-    matching is a file, a Series, lists as in {"id": [1, 2]}, a list of dicts, or rows as for `write_dataset`. Its
-    columns are the key; so is the named index of a DataFrame of pandas, but not that of a Series. `receipt.changes` has
-    the number of removed rows, and the notes name the key and the places that still have the rows.
+        sluice.delete("orders", where="ts < '2025-01-01'")
+        sluice.delete("orders", matching={"user_id": [1, 2]})
 
-    path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
+    Args:
+        path: A directory of Parquet files or a Delta table. With catalog, the name of an Iceberg table, such as
+            "db.events".
+        where: A SQL condition. As in SQL, a row stays if the condition is null.
+        matching: The keys to delete, as a file, a DataFrame, a named Series, a dict of lists or a list of dicts. A row
+            is deleted if it matches in all of these columns. The named index of a pandas DataFrame counts as a column,
+            but the index of a Series does not.
+        options: The flags of `sluice delete`, such as dry_run=True.
+
+    `receipt.changes.removed` counts the deleted rows, and `receipt.notes` tells you where copies can remain, such as in
+    a table's earlier snapshots.
+    """
     check("delete", options, [*names_of(DeleteOptions), "where", "matching", "coordinator", "token_file", "progress"])
     args = ["delete", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
     args += flags({"where": where, **options})

@@ -1,4 +1,4 @@
-"""Exceptions by the exit code of the binary, and the place of warnings."""
+"""The exceptions for the exit codes of the binary, and the warnings."""
 
 from __future__ import annotations
 
@@ -6,31 +6,31 @@ import sys
 
 
 class SluiceError(Exception):
-    """A job failed. The message is the binary's; nothing was published, unless it says that the job may still run."""
+    """A job failed. Your output is unchanged, unless the message says that the job has committed or may still run."""
 
     exit_code = 1
 
 
 class InvalidJobError(SluiceError, ValueError):
-    """An option, a column or the input does not fit the job."""
+    """The job cannot work as you asked, for example because of a wrong option or an unknown column (exit code 2)."""
 
     exit_code = 2
 
 
 class DifferenceError(SluiceError):
-    """Rows differ that must be equal: the output of a job, or two data sets that `verify` compared."""
+    """The new files failed their check against the input, and were not committed (exit code 3)."""
 
     exit_code = 3
 
 
 class ConflictError(SluiceError, FileExistsError):
-    """The output is not empty, or another job writes to it."""
+    """The output already has data, or another writer is changing it (exit code 4)."""
 
     exit_code = 4
 
 
 class InterruptedJobError(SluiceError):
-    """A signal ended the job."""
+    """The job was stopped by a signal, such as SIGTERM."""
 
     exit_code = 130
 
@@ -43,13 +43,13 @@ def of_exit_code(code: int, message: str) -> SluiceError:
 
 
 class SluiceWarning(UserWarning):
-    """A job has succeeded, but its result may not be the intended one. `code` is the kind of the note."""
+    """A job succeeded, but the result may not be what you intended. `code` identifies the kind of warning."""
 
     code = ""
 
 
 def callers() -> int:
-    """Returns the stacklevel of a warning about the first line that is not of this package."""
+    """Returns the stacklevel that makes a warning point to the first caller outside this package."""
     level, frame = 1, sys._getframe(1)
     while frame.f_globals.get("__name__", "").startswith("sluice.") and frame.f_back is not None:
         level, frame = level + 1, frame.f_back

@@ -13,21 +13,21 @@ if TYPE_CHECKING:
 
 Names: TypeAlias = "str | Iterable[str]"
 Size: TypeAlias = "int | str"
-"""Bytes, or a text such as "128MB" or "512MiB"."""
+"""A number of bytes, or a string such as "128MB" or "512MiB"."""
 State: TypeAlias = "int | str | date"
-"""A snapshot, a version, a tag or a branch of a table, or a time, which is in UTC unless it has a zone."""
+"""A Delta version, an Iceberg snapshot id, tag or branch, or a time (in UTC unless it has a zone)."""
 Storage: TypeAlias = "Mapping[str, object]"
-"""Credentials, region and endpoint of an object store, with the keys of Polars and deltalake."""
+"""The credentials, region and endpoint of an object store, with the same keys as in Polars and deltalake."""
 
 
 class StoreOptions(TypedDict, total=False):
-    """The access to object stores, in place of that of the environment."""
+    """Settings for object stores, which are used instead of the ones in your environment."""
 
     storage_options: Storage | None
 
 
 class TLSOptions(StoreOptions, total=False):
-    """PEM files for a cluster that uses TLS: the CA, and the certificate and the key of this client."""
+    """The PEM files for connecting to a cluster with TLS: its CA, and your certificate and private key."""
 
     tls_ca: Path | None
     tls_cert: Path | None
@@ -35,7 +35,7 @@ class TLSOptions(StoreOptions, total=False):
 
 
 class JobOptions(TLSOptions, total=False):
-    """The options of a job that reads files."""
+    """The options of `repartition`, `plan` and `run`."""
 
     name: str
     key: str
@@ -156,7 +156,7 @@ class JobOptions(TLSOptions, total=False):
 
 
 class LayoutOptions(TLSOptions, total=False):
-    """The layout of an output: where rows go, and what the files are like."""
+    """The options of `write_dataset` and `Writer`."""
 
     name: str
     key: str
@@ -319,7 +319,7 @@ class ConvertOptions(StoreOptions, total=False):
 
 
 class QueryKeys(TLSOptions, total=False):
-    """The options of a query that are keys of a job file, too."""
+    """The options of `query` that a job file also accepts."""
 
     name: str
     key: str

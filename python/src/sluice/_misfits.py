@@ -1,4 +1,4 @@
-"""Errors about chunks that do not fit the schema of their data set."""
+"""Errors about chunks that do not fit the schema of their dataset."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ TABLE_PREFIX = "table:"
 
 
 class QueryOptions(QueryKeys, total=False):
-    """The options of `query`."""
+    """The keyword arguments of `query`."""
 
     whole: Names
 
@@ -58,7 +58,7 @@ _CLOSE = 0.8
 
 
 def check(function: str, given: Mapping[str, Any], known: Iterable[str]) -> None:
-    """Refuses a keyword argument that does not exist, and names one that is close."""
+    """Raises an error for an unknown keyword argument, and suggests a similar one."""
     known = sorted(known)
     for name in given:
         if name not in known:
@@ -87,7 +87,7 @@ def has_layout(options: Mapping[str, Any]) -> bool:
 
 
 def flags(options: Mapping[str, Any]) -> list[str]:
-    """Returns the flags of the binary for options. None is the default. Credentials are never flags."""
+    """Turns keyword arguments into flags of the binary. None means the default. Credentials never become flags."""
     _warn_of_rows(options.get("row_group_size"))
     out = []
     for name, value in options.items():
@@ -111,7 +111,7 @@ def flags(options: Mapping[str, Any]) -> list[str]:
 
 
 def _terms(option: str, pairs: Mapping[Any, Any]) -> list[str]:
-    """Returns the list that a mapping of columns stands for."""
+    """Turns a mapping of columns into the list that the flag takes."""
     if option in ("type", "hive_types"):
         return [f"{column}={kind}" for column, kind in pairs.items()]
     if option != "select":
@@ -164,7 +164,7 @@ def cluster(coordinator: str | None, token_file: Path | None) -> list[str]:
 
 
 def quoted(name: str, value: str, single: bool) -> str:
-    """Protects the commas in a name of a list. A single text may have commas between several names."""
+    """Quotes a name that contains commas, so that the binary does not split it. A single string can list several names."""
     if name in WHOLE or single:
         return value
     line = io.StringIO()

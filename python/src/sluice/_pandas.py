@@ -1,4 +1,4 @@
-"""DataFrames of pandas and geopandas as Arrow tables."""
+"""Converts pandas and GeoPandas DataFrames to Arrow tables."""
 
 from __future__ import annotations
 
@@ -15,11 +15,10 @@ UNNAMED_INDEX = "__index_level_0__"
 
 
 class IndexRule:
-    """Decides whether the index of a frame becomes a column.
+    """Decides whether the index of a DataFrame becomes a column. `given` is the user's choice, if any.
 
-    given is the choice of the user. By default only an index of whole numbers without a name is left out: it is the position
-    of the row, also after rows were removed. If the data set that gets the rows has such an index, it is written, too.
-    in_output reports that, and is called at most once.
+    By default, only an unnamed integer index is left out, because it merely numbers the rows. It is written after all
+    if the existing dataset stores such an index. `in_output` reports whether it does, and is called at most once.
     """
 
     def __init__(self, given: bool | None = None, in_output: Callable[[], bool] = lambda: False) -> None:
@@ -45,7 +44,7 @@ class IndexRule:
 
 
 class PandasFrames:
-    """Converts the frames of one data set, and names the value of a column that does not fit."""
+    """Converts the frames of one dataset, and names the value of a column that does not fit."""
 
     def __init__(self, pyarrow: Any, index: IndexRule) -> None:
         self._pa = pyarrow
@@ -115,7 +114,7 @@ class PandasFrames:
             raise InvalidJobError(f"chunk {number}: {e}") from e
 
     def _first_misfit(self, column: Any, want: Any) -> str | None:
-        """Finds the first value that has another type than those before it, or than the schema wants."""
+        """Finds the first value whose type differs from the earlier values, or from the schema."""
 
         def fits(end: int) -> bool:
             try:
@@ -161,7 +160,7 @@ def is_unicode(text: str) -> bool:
 
 
 def with_wkb(frame: Any) -> tuple[Any, str | None]:
-    """Returns a frame with its shapes as WKB, and the metadata of GeoParquet, from which readers know their meaning."""
+    """Returns the frame with its geometries as WKB, and the GeoParquet metadata that describes them."""
     shapes = [name for name, dtype in frame.dtypes.items() if str(dtype) == "geometry"]
     if not shapes:
         return frame, None

@@ -10,27 +10,30 @@ from sluice._receipt import Receipt, receipt_of
 
 
 class Preview(Receipt):
-    """What a job with dry_run=True would do. Its items are those of `plan`; a compaction of small files has
-    the item "compactions", and for a table also "table", with its location and the files that would go.
+    """What a job would do. You get it instead of a receipt when you pass dry_run=True.
 
-    The properties of a receipt have the figures of the plan, which can be estimates, and 0 where it has none."""
+    It is a dictionary with the same items as the result of `plan`. For a compaction, "compactions" lists the work in
+    each partition, and "table" gives a table's location and the files that would be deleted.
+
+    Properties such as `rows` and `files` can be estimates, and are 0 if Sluice cannot predict them.
+    """
 
     def _figure(self, name: str) -> int:
         return int(self[name]["value"]) if name in self else 0
 
     @property
     def job(self) -> str:
-        """No job was started, so the id is empty."""
+        """Always empty, because no job was started."""
         return ""
 
     @property
     def rows(self) -> int:
-        """The rows that would be read."""
+        """The number of rows that would be read."""
         return self._figure("rows_in")
 
     @property
     def bytes(self) -> int:
-        """The size of the files that would be written."""
+        """The total size of the files that would be written."""
         return self._figure("bytes_out")
 
     @property
@@ -40,7 +43,7 @@ class Preview(Receipt):
 
     @property
     def partitions(self) -> int:
-        """The number of different partitions that would be written."""
+        """The number of partitions that would be written."""
         return self._figure("partitions")
 
     def __repr__(self) -> str:

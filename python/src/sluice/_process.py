@@ -21,7 +21,7 @@ from sluice._progress import Display, Progress, display
 from sluice._storage import environment
 
 END_MARK = b"\xff\xff\xff\xff\x00\x00\x00\x00"
-"""The end of an Arrow IPC stream; in place of a stream it ends the rows."""
+"""Marks the end of an Arrow IPC stream. Sent instead of a new stream, it means that no more rows follow."""
 
 
 class Process:

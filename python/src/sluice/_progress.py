@@ -11,7 +11,9 @@ State: TypeAlias = Mapping[str, Any]
 """One state of a job, as `sluice --progress json` prints it."""
 
 Progress: TypeAlias = "bool | Callable[[State], None] | None"
-"""True and False switch the display on and off. None shows it in notebooks and terminals. A function gets every state."""
+"""True or False shows or hides the progress bar, and None shows it only in notebooks and terminals. If you pass a
+function, it is called with each new state of the job.
+"""
 
 
 def display(wish: Progress) -> Display:
@@ -53,7 +55,7 @@ class Forward(Display):
 
 
 def describe(state: State) -> tuple[str, float | None]:
-    """Returns a state as a text, and the part of the rows that is done, if it is known."""
+    """Returns the text for a state, and the fraction of the rows that is done if that is known."""
     text = str(state["state"])
     if state.get("detail"):
         text += f" ({state['detail']})"
@@ -66,7 +68,7 @@ def describe(state: State) -> tuple[str, float | None]:
 
 
 class Terminal(Display):
-    """One line that is written again and again."""
+    """A progress line that is redrawn in place."""
 
     WIDTH = 30
 

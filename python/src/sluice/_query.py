@@ -1,4 +1,4 @@
-"""Queries on data sets and DataFrames."""
+"""Runs SQL queries on datasets and DataFrames."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def find_duckdb() -> str | None:
 
 
 class Tables:
-    """The paths of the tables of a query. Rows of a DataFrame are in a temporary directory until the end of the block."""
+    """Gives each table of a query a path. A DataFrame is saved in a temporary directory until the block ends."""
 
     def __init__(self, temp_dir: str | None) -> None:
         self._stack = ExitStack()
@@ -100,12 +100,20 @@ def query(
     progress: Progress = None,
     **options: Unpack[QueryOptions],
 ) -> Any:
-    """Returns the result of a query as a table of pyarrow, or publishes it in out or out_table and returns the receipt.
+    """Runs a SQL query on datasets or DataFrames, and returns the result as a pyarrow table.
 
-    inputs has a path, a list of paths or a DataFrame for the name of each table. With catalog, "table:db.events" is an
-    Iceberg table.
+        sluice.query("select city, count(*) from orders group by city", {"orders": "lake/orders"})
 
-    DuckDB runs the query: `pip install 'sluice-engine[query]'`. With coordinator (HOST:PORT) a cluster does it.
+    DuckDB runs the SQL, so install it first: `pip install 'sluice-engine[query]'`.
+
+    Args:
+        sql: A single SELECT statement.
+        inputs: Maps each table name in the query to a path, a list of paths or a DataFrame. With catalog, write an
+            Iceberg table as "table:db.events".
+        out: A directory or URL to save the result in. With out or out_table, the function returns a `Receipt` instead
+            of the rows.
+        coordinator: The "HOST:PORT" of a cluster to run the query on. This needs an output, and paths as inputs.
+        options: The flags of `sluice query`, such as partition_by=["city"].
     """
     check("query", options, [*names_of(QueryOptions), "coordinator", "token_file", "progress", "out"])
     if not isinstance(inputs, Mapping):

@@ -1,4 +1,4 @@
-"""Reading data sets."""
+"""Reads datasets."""
 
 from __future__ import annotations
 
@@ -23,16 +23,21 @@ def read(
     batches: bool = False,
     **options: Unpack[ReadOptions],
 ) -> Any:
-    """Returns the rows of a data set as a table of pyarrow.
+    """Reads files, a dataset or a table, and returns the rows as a pyarrow table.
 
-    Columns that only the names of directories contain, such as day=2024-05-01, have the types with which they were written.
-    A column that a file lacks is null there.
+        df = sluice.read("sales", columns=["day", "amount"], where="day >= '2024-05-01'").to_pandas()
 
-    data is a directory, a file, a URL, or several of them. columns selects columns, where selects rows, such as
-    "day >= '2024-05-01' and type = 'login'". limit ends the reading after that many rows. With batches=True the result is
-    a RecordBatchReader, for data sets that are larger than the memory.
+    Directories such as day=2024-05-01 become columns, with the types that Sluice wrote them with. If a file lacks a
+    column, its rows get nulls there.
 
-    data can be a Delta table, or with catalog an Iceberg table: "table:db.events". as_of selects an earlier state of it.
+    Args:
+        data: A file, a directory, a URL or a list of them, or a Delta table. With catalog, write an Iceberg table as
+            "table:db.events".
+        columns: The columns to read. By default you get all.
+        where: A SQL condition that the rows must match.
+        limit: The maximum number of rows to read.
+        batches: If True, you get a pyarrow RecordBatchReader instead, so the data does not have to fit in memory.
+        options: The flags of `sluice read`, such as as_of=3 for an earlier version of a table.
     """
     check("read", options, [*names_of(ReadOptions), "columns", "where", "limit", "batches", "data"])
     args = ["read", *flags({"select": columns, "where": where, "limit": limit, **options}), "--", *texts_of(data)]

@@ -10,9 +10,11 @@ from sluice._notes import warn_of
 
 
 class Receipt(dict[str, Any]):
-    """What a job read and wrote. All fields of the binary's JSON receipt are items, such as `receipt["content_hash"]`.
+    """The final report of a job: what it read and what it wrote.
 
-    It is a dictionary, so that schedulers can store it as JSON when a task returns it."""
+    It is also a dictionary with all fields of the JSON report, such as `receipt["content_hash"]`, so an Airflow or
+    Dagster task can return it.
+    """
 
     @property
     def job(self) -> str:
@@ -26,12 +28,12 @@ class Receipt(dict[str, Any]):
 
     @property
     def rows(self) -> int:
-        """The rows that were written."""
+        """The number of rows that were written."""
         return int(self["rows_out"])
 
     @property
     def bytes(self) -> int:
-        """The size of the files that were written."""
+        """The total size of the files that were written."""
         return int(self["bytes_out"])
 
     @property
@@ -41,24 +43,24 @@ class Receipt(dict[str, Any]):
 
     @property
     def partitions(self) -> int:
-        """The number of different partitions that were written."""
+        """The number of partitions that were written."""
         return int(self["partitions"])
 
     @property
     def removed_rows(self) -> int:
-        """The old rows that the job has removed. `receipt["removed"]` has the details, and marks an estimate."""
+        """The number of existing rows that the job removed. `receipt["removed"]` says whether it is an estimate."""
         if "removed" in self:
             return int(self["removed"]["rows"]["value"])
         return self.changes.replaced + self.changes.removed
 
     @property
     def changes(self) -> RowChanges:
-        """The rows that a delete, or a job with unique_by, has added and removed. All are 0 for other jobs."""
+        """The rows that a delete, an upsert or a deduplication added and removed. For other jobs, all counts are 0."""
         return changes_of(self.get("changes") or {})
 
     @property
     def notes(self) -> list[str]:
-        """Facts that change what the rows mean, or that may be unexpected."""
+        """Messages about things that you may not expect, such as a column that was added or changed its type."""
         notes = list(self.get("notes") or [])
         empty = int(self.get("empty_text_as_null") or 0)
         if empty:
@@ -68,12 +70,12 @@ class Receipt(dict[str, Any]):
 
     @property
     def set_aside(self) -> dict[str, str]:
-        """The first 100 new files that a job with new=True has not read, each with the reason."""
+        """With new=True: the files that could not be loaded, each with the reason. Lists at most 100."""
         return {f["path"]: f["why"] for f in (self.get("landing") or {}).get("set_aside") or []}
 
     @property
     def duplicates(self) -> dict[str, str]:
-        """The first 100 new files that a job with new=True has not read because their content is known."""
+        """With new=True: the files that were skipped as copies of files loaded earlier. Lists at most 100."""
         return {f["path"]: f["why"] for f in (self.get("landing") or {}).get("duplicates") or []}
 
     def _lines(self) -> list[tuple[str, str]]:

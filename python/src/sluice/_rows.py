@@ -1,4 +1,4 @@
-"""Rows of any DataFrame library as Arrow IPC streams."""
+"""Converts the rows of any DataFrame library to Arrow IPC streams."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from sluice._pandas import IndexRule, PandasFrames
 from sluice._pipe import Pipe
 
 BATCH_ROWS = 32_768
-"""The most rows of a record batch. The binary holds several in memory: those that wait, and those that it processes."""
+"""The maximum number of rows in a record batch. The binary holds several batches in memory at once."""
 
 CONVERTERS = 4
-"""The most threads that convert the texts of Polars. So many are faster than the pipe."""
+"""The maximum number of threads that convert Polars strings. More would only wait for the pipe."""
 
 IMPORT_BYTES = 64 << 20
-"""The size from which a frame of Polars is worth the time that the import of pyarrow takes."""
+"""The size above which a Polars frame is worth the time that it takes to import pyarrow."""
 
 PYARROW = "pip install 'sluice-engine[arrow]'"
 OLDEST_PYARROW = 16
@@ -34,12 +34,12 @@ def library(data: object) -> str:
 
 
 def is_pandas(data: object) -> bool:
-    """Reports whether an object is a DataFrame of pandas or geopandas. Their readers and Arrow tables are none."""
+    """Reports whether an object is a pandas or GeoPandas DataFrame, rather than one of their readers or tables."""
     return library(data) in ("pandas", "geopandas") and hasattr(data, "columns")
 
 
 def is_frame(data: object) -> bool:
-    """Tells rows from an iterable of chunks, and from a single column."""
+    """Reports whether an object is one table of rows, rather than an iterable of chunks or a single column."""
     if is_pandas(data):
         return True
     if type(data).__name__ in ("Series", "GeoSeries", "GeoArrowArray"):
@@ -92,9 +92,9 @@ def import_pyarrow(why: str) -> Any:
 
 
 class Rows:
-    """Writes chunks of one schema to a pipe. The first chunk decides how, and without a schema also the schema.
+    """Writes chunks of one schema to a pipe. Several threads may call `write`.
 
-    write may be called by several threads.
+    The first chunk decides which library writes them, and also the schema unless the user gave one.
     """
 
     def __init__(self, to: IO[bytes], schema: object = None, index: IndexRule | None = None) -> None:
@@ -127,7 +127,7 @@ class Rows:
         return self._index.notes
 
     def close(self) -> None:
-        """Ends the last stream. Without any chunk the schema makes an empty data set."""
+        """Ends the last stream. Without any chunk the schema makes an empty dataset."""
         if self._form is None:
             if self._schema is None:
                 raise InvalidJobError(
@@ -232,9 +232,9 @@ def pyarrow_for(frame: Any) -> Any:
 
 
 class ArrowForm:
-    """Everything else, by way of pyarrow: one stream for all chunks.
+    """Writes everything but Polars frames with pyarrow, as one stream for all chunks.
 
-    A mapping as schema has the types of all columns or of some. The first chunk decides everything else.
+    If the schema is a mapping, it gives the types of some or all columns. The first chunk decides the rest.
     """
 
     def __init__(self, to: Pipe, schema: Any, index: IndexRule) -> None:
@@ -308,7 +308,7 @@ class ArrowForm:
         return schema
 
     def _conform(self, batch: Any, number: int) -> Any:
-        """Gives a batch the types of the schema, as far as every value stays what it is."""
+        """Casts a batch to the types of the schema, provided that no value changes."""
         columns = []
         for field in self._schema:
             column = batch.column(field.name)

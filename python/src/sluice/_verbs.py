@@ -1,4 +1,4 @@
-"""The verbs of the binary that work on files."""
+"""The commands that work on files, as functions."""
 
 from __future__ import annotations
 
@@ -28,17 +28,21 @@ def repartition(
     progress: Progress = None,
     **options: Unpack[JobOptions],
 ) -> Receipt:
-    """Reads files and publishes them in another layout. With coordinator (HOST:PORT) a cluster does it.
+    """Reads files, and writes their rows as a partitioned dataset with files of the target size.
 
-    Without a layout the rows keep their order, and an append takes the partition columns from the output. With
-    dry_run=True nothing is changed, and the result is a `Preview`.
+        sluice.repartition("landing", "mart", partition_by=["day"], sort_within=["user_id"])
+        sluice.repartition("landing", "mart", new=True)  # appends only the files not loaded before
+        sluice.repartition("changes", "mart", mode="upsert", unique_by="id")
 
-    With new=True it reads only the files that earlier jobs with this output have not read, and appends their rows.
+    If you choose no partitioning, the rows keep their order, and an append follows the existing partitions.
 
-    unique_by keeps one row of each key, and with mode="upsert" new rows replace stored ones; see `write_dataset`.
-
-    The input and the output can be Delta tables. With catalog, "table:db.events" is an Iceberg table as the input, and
-    out_table="db.events" is one as the output."""
+    Args:
+        data: A file, a directory, a glob, a URL or a list of them, or a Delta table. With catalog, write an Iceberg
+            table as "table:db.events".
+        out: A directory, a URL or a Delta table. For Iceberg, pass out_table="db.events" and catalog instead.
+        coordinator: The "HOST:PORT" of a cluster to run the job on. By default it runs on this machine.
+        options: The flags of `sluice repartition`. With dry_run=True, nothing changes and you get a `Preview`.
+    """
     check("repartition", options, [*names_of(JobOptions), "coordinator", "token_file", "progress", "out"])
     args = ["repartition", *output("repartition", out, options), "--output=json", "--progress=json"]
     args += [*cluster(coordinator, token_file), *flags(options), "--", *texts_of(data)]
@@ -48,9 +52,13 @@ def repartition(
 def convert(
     data: Path | Iterable[Path], out: Path, *, progress: Progress = None, **options: Unpack[ConvertOptions]
 ) -> Receipt:
-    """Writes the rows of files to one file, in their order. The ending of out selects the format, as in "sales.csv.gz".
+    """Converts one or more files into a single file, and keeps the order of the rows.
 
-    An existing file is replaced only with mode="overwrite"."""
+        sluice.convert("sales.csv", "sales.parquet")
+
+    The extension of out picks the format, such as .parquet, .jsonl or .csv.gz. To replace an existing file, pass
+    mode="overwrite". The options are the flags of `sluice convert`.
+    """
     check("convert", options, [*names_of(ConvertOptions), "progress", "out"])
     args = ["convert", f"--out={text_of(out)}", "--output=json", "--progress=json"]
     args += [*flags(options), "--", *texts_of(data)]
@@ -70,7 +78,10 @@ def _result(printed: Any, out: str) -> Receipt:
 def plan(
     data: Path | Iterable[Path], out: Path | None = None, *, exact: bool = False, **options: Unpack[JobOptions]
 ) -> Mapping[str, Any]:
-    """Returns the number of tasks, files and bytes that `repartition` would make, and changes nothing."""
+    """Predicts how many tasks `repartition` would run, and how many files and bytes it would write. Changes nothing.
+
+    With exact=True, it scans the partition columns to get the exact row count of every partition.
+    """
     check("plan", options, [*names_of(JobOptions), "exact", "out"])
     options.pop("dry_run", None)
     args = ["plan", *output("plan", out, options), "--output=json", f"--exact={str(exact).lower()}"]
@@ -86,11 +97,16 @@ def compact(
     progress: Progress = None,
     **options: Unpack[CompactOptions],
 ) -> Receipt:
-    """Writes the small files of each partition of a data set into fewer ones, in place.
+    """Merges the small Parquet files of each partition into larger ones, in place.
 
-    With unique_by it merges no files, and removes all rows of a key but the greatest in the columns newest_by.
+        sluice.compact("mart", target_file_size="256MiB")
 
-    path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
+    path is a directory or a Delta table. With catalog, it is the name of an Iceberg table, such as "db.events". The
+    options are the flags of `sluice compact`.
+
+    If you pass unique_by="id", it removes duplicate rows instead of merging files. Add newest_by="ts" to keep the row
+    with the highest ts for each id.
+    """
     check("compact", options, [*names_of(CompactOptions), "coordinator", "token_file", "progress"])
     args = ["compact", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
     args += [*flags(options), "--", text_of(path)]
@@ -100,10 +116,15 @@ def compact(
 def keep(
     *targets: Path, coordinator: str | None = None, token_file: Path | None = None, **options: Unpack[KeepOptions]
 ) -> Mapping[str, Any]:
-    """Runs one round of `sluice keep` on directories and patterns such as "table:sales.*", and returns its report.
+    """Checks several tables and directories, compacts those that need it, and returns a report.
 
-    A table that is damaged, refused or fails raises no error, so that the report of the others is not lost: "faults"
-    counts these tables, and each has a "state" and a "reason". With dry_run=True nothing is changed."""
+        sluice.keep("lake/events", "table:sales.*", catalog="prod")
+
+    This is one round of `sluice keep`, and takes its flags. With dry_run=True, you only get the report.
+
+    It raises no exception if a table is damaged, unsupported or fails to compact. Check report["faults"], which counts
+    such tables, and the "state" and "reason" of each entry in report["tables"].
+    """
     check("keep", options, [*names_of(KeepOptions), "coordinator", "token_file"])
     args = ["keep", "--output=json", *cluster(coordinator, token_file), *flags(options), "--", *texts_of(targets)]
     report: Mapping[str, Any] = call(args, reports_failures=True, storage=options.get("storage_options"))
@@ -112,7 +133,7 @@ def keep(
 
 
 def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions]) -> Receipt:
-    """Runs the job that a YAML file describes. Options are stronger than the file."""
+    """Runs the job in a YAML file. Keyword arguments override the settings in the file."""
     check("run", options, [*names_of(JobOptions), "progress"])
     if "duckdb" not in options:
         options["duckdb"] = find_duckdb()
@@ -130,7 +151,7 @@ def verify(
     writer_time_zone: str | None = None,
     storage_options: Storage | None = None,
 ) -> bool:
-    """Reports whether two data sets or tables have the same rows, whatever their order and their files.
+    """Reports whether two datasets or tables have the same rows, whatever their order and their files.
 
     as_of selects the state of the tables. If a and b are the same table, b is its current state."""
     options = flags({"threads": threads, "catalog": catalog, "as_of": as_of, "writer_time_zone": writer_time_zone})
@@ -147,9 +168,10 @@ def status(
     target_file_size: int | str | None = None,
     storage_options: Storage | None = None,
 ) -> Mapping[str, Any]:
-    """Returns what the jobs with new=True have read into an output, what is set aside, and which partitions to compact.
+    """Returns a summary of a directory or a table, as a dictionary. Changes nothing.
 
-    With file, it returns only whether and when that input file was read.
+    The summary shows problems such as conflicting types, the partitions that need compacting, and the files that jobs
+    with new=True have loaded or skipped. Pass file to ask only whether and when that input file was loaded.
     """
     options = {
         "file": None if file is None else text_of(file),
@@ -170,6 +192,10 @@ def gc(
     catalog: str | None = None,
     storage_options: Storage | None = None,
 ) -> list[Mapping[str, Any]]:
-    """Removes what dead jobs left in an output and below it, and returns what it found. For catalog see `compact`."""
+    """Cleans up after jobs that crashed or were killed while writing to path or below it, and lists what it found.
+
+    It completes or rolls back interrupted commits, and deletes temporary files that are older than older_than ("24h" by
+    default). With catalog, path is the name of an Iceberg table, such as "db.events".
+    """
     args = ["gc", "--output=json", *flags({"dry_run": dry_run, "older_than": older_than, "catalog": catalog})]
     return list(call([*args, "--", text_of(path)], storage=storage_options) or [])

@@ -1,4 +1,4 @@
-"""Writing rows as data sets."""
+"""Writes DataFrames as datasets."""
 
 from __future__ import annotations
 
@@ -40,29 +40,31 @@ def write_dataset(
     progress: Progress = None,
     **options: Unpack[LayoutOptions],
 ) -> Receipt:
-    """Writes rows as a partitioned data set of right-sized files, in one commit.
+    """Writes a DataFrame as a partitioned dataset with files of the target size, in one commit.
 
-    data is a DataFrame of Polars or pandas, a table of pyarrow, a relation of DuckDB or whatever else has
-    `__arrow_c_stream__`, or an iterator of such chunks, which are written while they are produced.
+        sluice.write_dataset(df, "sales", partition_by=["day"], mode="append")
+        sluice.write_dataset(df, "orders", mode="upsert", unique_by="id", newest_by="updated_at")
 
-    out is a directory or a URL. partition_by names the columns that become directories. mode states what happens to
-    rows that the output has already. schema fixes names and types (a schema of pyarrow or Polars), or the types of single
-    columns (a mapping): a chunk that does not fit is refused. index states whether the index of a pandas DataFrame becomes
-    a column; by default it does, unless it has no name and only whole numbers, and is not added to a data set with such an
-    index. All other options are those of `sluice repartition`.
+    If you choose no partitioning, the rows keep their order, and an append follows the existing partitions. If several
+    of your threads append or upsert to the same output, they take turns.
 
-    Without a layout the rows keep their order, and an append takes the partition columns from the output. With
-    single_file=True, out is one file, whose ending selects the format.
-
-    unique_by names a key, of which the output keeps one row: the greatest in the columns newest_by, and else the later one.
-    With mode="append" stored rows always stay, and with mode="upsert" new rows replace them.
-
-    out can be a Delta table, and format="delta" creates one. out_table and catalog name an Iceberg table in place of out.
-
-    With coordinator (HOST:PORT) a cluster runs the job. The rows are stored next to the output until the end of the job, so
-    the output must be a directory that all executors reach, or a URL.
-
-    Calls with mode="append" or "upsert" from threads of one process take turns at the same output.
+    Args:
+        data: A pandas or Polars DataFrame, a pyarrow table, a DuckDB relation, or anything else with
+            `__arrow_c_stream__`. You can also pass an iterator of these, which does not have to fit in memory.
+        out: A directory, a URL or a Delta table. Pass format="delta" to create a Delta table, or single_file=True to
+            write one file. For Iceberg, pass out_table="db.events" and catalog instead.
+        partition_by: The columns whose values become directories, such as day=2024-05-01.
+        mode: What to do if the output already has data: "error", "append", "upsert", "overwrite", "ignore", or
+            "overwrite_partitions", which replaces every partition that gets a new row.
+        schema: A pyarrow or Polars schema, or a dict with the types of some columns. By default, the first chunk
+            decides the types. The job fails if a chunk does not fit them.
+        index: Whether to write a pandas index as a column. By default it is written, except for an unnamed integer
+            index. That one is written only if you add rows to a dataset that already stores such an index.
+        coordinator: The "HOST:PORT" of a cluster to run the job on. Your rows are stored next to the output until the
+            job ends, so both you and the executors must be able to reach it.
+        options: The flags of `sluice repartition`. For example, unique_by="id" keeps one row for each id: the one with
+            the highest newest_by, or else the last. An append then skips ids that the output already has, while an
+            upsert replaces their rows.
     """
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
     output("write_dataset", out, options)
@@ -90,7 +92,7 @@ def write_dataset(
 
 
 def _has_index(out: Path | None, options: Mapping[str, Any]) -> bool:
-    """Reports whether a job adds rows to a data set that has a column for an index without a name."""
+    """Reports whether the job adds rows to a dataset that stores an unnamed pandas index as a column."""
     if options["mode"] not in ("append", "upsert", "overwrite_partitions") and not options.get("replace_where"):
         return False
     place = TABLE_PREFIX + options["out_table"] if out is None else text_of(out)
@@ -102,10 +104,15 @@ def _has_index(out: Path | None, options: Mapping[str, Any]) -> bool:
 
 
 class Writer:
-    """Writes rows that come over time as one data set.
+    """Writes a dataset chunk by chunk, and commits it when the `with` block ends.
 
-    It is a context manager: the rows are published at the end of the block, and dropped if the block raises an exception.
-    `write` may be called by several threads. `receipt` is there after the block.
+        with sluice.Writer("visits", partition_by=["shop"]) as writer:
+            for chunk in chunks:
+                writer.write(chunk)
+        print(writer.receipt.rows)
+
+    If the block raises an exception, the rows are discarded. You can call `write` from several threads. The arguments
+    are the same as for `write_dataset`.
     """
 
     receipt: Receipt
@@ -142,17 +149,17 @@ class Writer:
         return self
 
     def expect(self, rows: int | None) -> None:
-        """Sets the number of rows at which the progress display is full. Without it the display only counts."""
+        """Tells the progress bar how many rows to expect. Without this, it shows a count and no percentage."""
         self._process.expected_rows = rows
 
     def write(self, chunk: object) -> None:
-        """Writes the rows of a DataFrame, an Arrow table or a record batch. After an exception nothing can be published."""
+        """Adds a DataFrame, an Arrow table or a record batch. If this raises, the whole write is discarded."""
         if self._ended:
             raise ValueError("the writer is closed")
         self._guard(lambda: self._rows.write(chunk))
 
     def _guard(self, step: Callable[[], None]) -> None:
-        """Takes a step. A failure ends the job, and if the binary failed first its message is the reason."""
+        """Runs a step, and ends the job if it fails. If the binary failed first, its message is raised."""
         try:
             step()
             return
@@ -172,7 +179,7 @@ class Writer:
         return how()
 
     def commit(self) -> Receipt:
-        """Publishes the rows. The end of a `with` block does it."""
+        """Commits the rows, and returns the receipt. A `with` block calls this for you when it ends."""
         self._guard(self._rows.close)
         self._process.confirm(self._rows.rows)
         self.receipt = result_of(self._end(self._process.finish))
@@ -189,7 +196,7 @@ class Writer:
             self.receipt["note_details"] = [*self.receipt.get("note_details", []), *details]
 
     def abort(self) -> None:
-        """Drops the rows. After the end of the job it does nothing."""
+        """Discards the rows, and leaves the output unchanged. Does nothing if the writer has already ended."""
         with self._lock:
             ended, self._ended = self._ended, True
         if not ended:
