@@ -23,8 +23,7 @@ var readOnlyVerbs = []string{"plan", "verify", "status", "read", "get", "describ
 // notAdvice are parts of the texts that name another verb, and recommend no change of data.
 var notAdvice = []string{
 	// help
-	"sluice gen events --out landing", "as sluice compact does", "let jobs run commands (sluice query --exec)",
-	"as sluice gc does", "as sluice keep does",
+	"sluice gen events --out landing", "let jobs run commands (sluice query --exec)",
 	"want INPUT and FILE", "`sluice repartition INPUT --out DIR` has the flag", "a table cannot be a single file",
 	"write directories without --single-file", "convert writes all rows to one file",
 	// another command has the feature

@@ -107,9 +107,9 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	return a.exitCode(err)
 }
 
-const rootLong = `Sluice re-partitions datasets of Parquet, CSV, NDJSON, Arrow and Avro files. It reads a dataset of many small files, moves every row to its
-partition, and publishes few files of the target size. No file is published before all are complete. The same job runs in one process or on a
-cluster.`
+const rootLong = `Sluice repartitions, converts, compacts and deduplicates the files of a data lake. It reads Parquet,
+CSV, JSON, Arrow and Avro, as well as Delta and Iceberg tables, on a disk or in an object store. Your data does not
+have to fit in memory, and the same job runs on one machine or on a cluster.`
 
 const rootExample = `  sluice gen events --out landing
   sluice plan        landing --partition-by type --out mart
@@ -128,7 +128,7 @@ func (a *app) newRoot() *cobra.Command {
 	// The field Version of cobra needs a template for this output, and templates make the linker keep all methods.
 	var asked bool
 	root := &cobra.Command{
-		Use: "sluice", Short: "Re-partition the files of a data lake", Long: rootLong, Example: rootExample,
+		Use: "sluice", Short: "Repartition the files of a data lake", Long: rootLong, Example: rootExample,
 		SilenceErrors: true, SilenceUsage: true,
 		Args: a.noSuchCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -152,21 +152,22 @@ func (a *app) newRoot() *cobra.Command {
 	})
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.SetHelpCommand(a.newHelp())
-	root.Flags().BoolVar(&asked, "version", false, "print the version of this program")
+	root.Flags().BoolVar(&asked, "version", false, "print the version of Sluice")
 	section(root.Flags(), sectionHere, "version")
 	root.AddGroup(
-		&cobra.Group{ID: groupJobs, Title: "Datasets, in this process:"},
-		&cobra.Group{ID: groupCluster, Title: "Clients of a cluster:"},
-		&cobra.Group{ID: groupServe, Title: "Processes of a cluster:"},
+		&cobra.Group{ID: groupJobs, Title: "Work with datasets:"},
+		&cobra.Group{ID: groupCluster, Title: "Manage jobs on a cluster:"},
+		&cobra.Group{ID: groupServe, Title: "Run a cluster:"},
 		&cobra.Group{ID: groupOther, Title: "Other:"},
 	)
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
 	f := root.PersistentFlags()
 	f.StringVar(&a.logLevel, "log-level", "",
-		"write log messages from `LEVEL` up to stderr: debug, info, warn or error (default warn; info for coordinator and executor)")
+		"log messages of `LEVEL` and above to stderr: debug, info, warn or error (default warn; info for coordinator "+
+			"and executor)")
 	f.StringVar(&a.logFormat, "log-format", "",
-		"`FORMAT` of all lines on stderr: text (default), or json for one object per line")
+		"`FORMAT` of the messages on stderr: text (default), or json for one object per line")
 	section(f, sectionHere, "log-level", "log-format")
 	root.AddCommand(
 		a.newGen(), a.newConvert(), a.newRepartition(), a.newQuery(), a.newRead(), a.newCompact(), a.newDelete(),
@@ -182,7 +183,7 @@ func (a *app) newRoot() *cobra.Command {
 // newHelp returns the help command. That of cobra ignores arguments that are not commands.
 func (a *app) newHelp() *cobra.Command {
 	return &cobra.Command{
-		Use: "help [COMMAND | TOPIC]", Short: "Describe a command, or the flags for repairs or tuning",
+		Use: "help [COMMAND | TOPIC]", Short: "Show help for a command, or for the topics repairs and tuning",
 		GroupID: groupOther, Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			for _, t := range helpTopics {
@@ -282,7 +283,7 @@ const (
 // outputFlag defines the flag -o.
 func (a *app) outputFlag(c *cobra.Command) {
 	c.Flags().StringVarP(&a.output, "output", "o", outputText,
-		"`FORMAT` of the output on stdout: text (default), or json for one document")
+		"`FORMAT` of the report on stdout: text (default) or json")
 	section(c.Flags(), sectionHere, "output")
 	complete(c, "output", outputText, outputJSON)
 }

@@ -35,20 +35,24 @@ func (f *clusterFlags) bind(c *cobra.Command, preset, text string) {
 // bindAccess defines the flags that every process and client of a cluster has.
 func (f *clusterFlags) bindAccess(c *cobra.Command) {
 	c.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"read the token of the cluster from `FILE`; it may contain several, one per line: the first is sent, all are accepted (the variable SLUICE_TOKEN contains the token itself)")
+		"read the cluster's access token from `FILE`, or set SLUICE_TOKEN to the token itself. If FILE lists "+
+			"several, Sluice sends the first and accepts all")
 	c.Flags().StringVar(&f.tls.CA, "tls-ca", "",
-		"use TLS, and accept processes whose certificates a CA in `FILE` issued; a client may give system, for the CAs of its machine (SLUICE_TLS_CA; sluice tls create makes the files)")
-	c.Flags().StringVar(&f.tls.Cert, "tls-cert", "", "`FILE` with the certificate of this process (SLUICE_TLS_CERT)")
-	c.Flags().StringVar(&f.tls.Key, "tls-key", "", "`FILE` with the private key of --tls-cert (SLUICE_TLS_KEY)")
+		"use TLS, and trust the CA certificates in `FILE`; with --tls-ca system, a client trusts its machine's CAs "+
+			"(env SLUICE_TLS_CA)")
+	c.Flags().StringVar(&f.tls.Cert, "tls-cert", "", "`FILE` with this process's TLS certificate (env SLUICE_TLS_CERT)")
+	c.Flags().StringVar(&f.tls.Key, "tls-key", "", "`FILE` with the private key for --tls-cert (env SLUICE_TLS_KEY)")
 	section(c.Flags(), sectionCluster, "token-file", "tls-ca", "tls-cert", "tls-key")
 }
 
 // bindProcess defines the flags that only processes of a cluster have.
 func (f *clusterFlags) bindProcess(c *cobra.Command) {
 	c.Flags().StringVar(&f.gossipKeyFile, "gossip-key-file", "",
-		"read the key that encrypts gossip from `FILE`, which is like a token file (SLUICE_GOSSIP_KEY_FILE; default derived from the token)")
+		"read the key that encrypts gossip (the cluster's liveness checks) from `FILE` (default: derived from the "+
+			"token; env SLUICE_GOSSIP_KEY_FILE)")
 	c.Flags().BoolVar(&f.insecure, "insecure", false,
-		"listen on other interfaces than loopback without a token: everybody who can connect can run jobs and read their data")
+		"accept connections from other machines without a token; anyone who can connect can then run jobs and read "+
+			"their data")
 	section(c.Flags(), sectionCluster, "gossip-key-file", "insecure")
 }
 
@@ -73,7 +77,8 @@ func (a *app) protection(f clusterFlags, name string, log *slog.Logger) (p trans
 // bindClient is bind for commands that always call a coordinator.
 func (f *clusterFlags) bindClient(c *cobra.Command) {
 	f.bind(c, defaultAddr,
-		"`HOST:PORT` of a coordinator, or of several, separated by commas (SLUICE_COORDINATOR; default "+defaultAddr+")")
+		"`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR; "+
+			"default "+defaultAddr+")")
 }
 
 // tokens reads the tokens of the cluster from the file, or from the environment if there is no file.

@@ -60,8 +60,9 @@ Manual: docs/guides/compact-and-keep.md`,
 			"partition columns")
 	j.option(c, sectionInput, "writer_time_zone", "for --where: "+writerTimeZoneHelp)
 	j.option(c, sectionInput, "on_bad_file",
-		"`HOW` to handle a damaged file: fail (default) skips its whole partition; leave does the same, but checks "+
-			"the files before the job starts; skip checks them too, and compacts the other files of that partition",
+		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; leave does the same, but "+
+			"checks the files before the job starts; skip checks them too, and compacts the other files of that "+
+			"partition",
 		valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the merged files by `COLUMNS`, such as 'ts desc'; files that need no merging are not sorted (default: "+
@@ -72,8 +73,8 @@ Manual: docs/guides/compact-and-keep.md`,
 			"whole rows",
 		"an arbitrary row is kept")
 	j.option(c, sectionMain, "unify",
-		"give all files the same schema: add missing columns as nulls, widen types and align pandas categories; also "+
-			"repairs files from older versions of Sluice that Spark misreads")
+		"give all files of a plain directory the same schema: add missing columns as nulls, widen types and align "+
+			"pandas categories. Also rewrites files from older versions of Sluice that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is then a table name")
 	j.bindExpiry(c, sectionMain, "afterwards")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)

@@ -25,7 +25,8 @@ var placeholder = lazy.Regexp(`\{[^/]*\}|\*`)
 // bindSingleFile defines --single-file.
 func (j *jobFlags) bindSingleFile(c *cobra.Command) {
 	j.option(c, sectionMain, "single_file",
-		"write one file with the name of --out, whose ending selects the format; not on a cluster")
+		"write --out as a single file instead of a directory; its extension picks the format. Not available on a "+
+			"cluster")
 }
 
 func (a *app) newConvert() *cobra.Command {
@@ -33,15 +34,18 @@ func (a *app) newConvert() *cobra.Command {
 	var rows arrival
 	var progress string
 	c := &cobra.Command{
-		Use: "convert INPUT... FILE [flags]", Short: "Write the rows of files to one file, in any format",
+		Use: "convert INPUT... FILE [flags]", Short: "Convert or merge files into one Parquet, CSV, JSON or Arrow file",
 		GroupID: groupJobs, Args: cobra.ArbitraryArgs,
-		Long: `Writes the rows of all inputs to one file, in the order of the arguments, and within a directory or a glob in that of the
-paths. The ending of FILE selects the format: .parquet, .csv, .tsv, .jsonl, .ndjson, .json or .arrow. Text can also end in .gz or
-.zst. FILE can be the URL of an object, or - for standard output.
+		Long: `Converts one or more files into a single file, and keeps the order of the rows. INPUT is a file, a
+directory, a quoted glob or a URL. FILE is a path, a URL such as s3://lake/a.csv, or - for standard output.
 
-The file gets its name when it is complete, and nothing next to it changes. An existing file is replaced only with --mode overwrite.
+The extension of FILE picks the format: .parquet, .csv, .tsv, .jsonl, .ndjson, .json or .arrow. Add .gz or .zst to
+compress CSV or JSON. The file appears only when it is complete, and replaces an existing file only with --mode
+overwrite.
 
-INPUT is that of ` + "`sluice repartition`" + `, which does the same with --single-file, and writes a directory without it.`,
+To write several files or a partitioned dataset, use ` + "`sluice repartition`" + `.
+
+Manual: docs/guides/convert.md`,
 		Example: `  sluice convert sales.csv sales.parquet
   sluice convert 'logs/*.jsonl' s3://lake/logs.parquet --compression zstd
   sluice convert sales.parquet - --format ndjson
@@ -92,11 +96,12 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 		return !slices.Contains(ofDirectories, f.Name) && f.Name != "duckdb" && f.Annotations[sectionKey][0] != sectionLanding
 	})
 	f := c.Flags()
-	f.Lookup("out").Usage = "write to `FILE`; all arguments are then inputs"
-	f.Lookup("mode").Usage = "`MODE` if FILE exists: error (default) or overwrite"
-	f.Lookup("format").Usage = "`FORMAT` of FILE: parquet, csv, ndjson, json-array or arrow (default by its ending, else parquet; csv for -)"
-	f.Lookup("sort-within").Usage = "sort all rows by `COLUMNS`"
-	f.Lookup("shuffle-rows").Usage = "write all rows in a random order, which the whole number `SEED` selects"
+	f.Lookup("out").Usage = "write to `FILE`, and treat all arguments as inputs"
+	f.Lookup("mode").Usage = "`MODE`: what to do if FILE exists: error (default) or overwrite"
+	f.Lookup("format").Usage = "`FORMAT`: write parquet, csv, ndjson, json-array or arrow (default: from the " +
+		"extension of FILE; csv on standard output)"
+	f.Lookup("sort-within").Usage = "sort all rows by `COLUMNS`, such as 'ts desc, id'"
+	f.Lookup("shuffle-rows").Usage = "write the rows in random order; the same `SEED`, such as 42, gives the same order"
 	a.runsJob(c, &j)
 	progressFlag(c, &progress)
 	a.outputFlag(c)

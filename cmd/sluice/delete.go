@@ -15,19 +15,20 @@ func (a *app) newDelete() *cobra.Command {
 	var keys arrival
 	var progress string
 	c := &cobra.Command{
-		Use: "delete DIR (--where EXPRESSION | --matching FILE) [flags]", Short: "Remove rows from a dataset or a table",
+		Use: "delete DIR (--where EXPRESSION | --matching FILE) [flags]", Short: "Delete rows from a dataset or a " +
+			"table",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
-		Long: `Removes the rows for which a condition is true, or whose keys are in a file, in place. A row for which the condition is null
-stays. Only files with such rows are written again, with the same order and layout. All of them are replaced in one commit.
+		Long: `Deletes the rows that match a condition, or whose keys are listed in a file. As in SQL, a row stays if
+the condition is null. Sluice rewrites only the files that contain such rows, checks the new files, and commits them
+together.
 
-The columns of the --matching file are the key, and are read with the types of the dataset. FILE can also be a directory, a URL, or - for
-standard input. The flags for text files apply to it. Its values are stored in no commit, journal or history, unless they
-name a partition.
+DIR is a directory of Parquet files or a Delta table. With --catalog, it is the name of an Iceberg table, such as
+db.events.
 
-Before the commit the new files are read back: no row may match, and the content hashes must show that no other row has changed. The
-receipt names the places that still have the removed rows, such as earlier snapshots of a table.
+In a plain directory you cannot undo a delete, so try it with --dry-run first. In a table, earlier snapshots still
+contain the rows until you expire them with ` + "`sluice compact --expire-snapshots`" + `.
 
-DIR is a directory of Parquet files, its URL, or a Delta table. With --catalog it is the name of an Iceberg table, such as db.events.`,
+Manual: docs/guides/delete-and-upsert.md`,
 		Example: `  sluice delete mart --where "ts < '2025-01-01'" --dry-run
   sluice delete mart --matching people.csv
   sluice delete db.events --catalog prod --where "user_id = 4711"`,
@@ -47,9 +48,9 @@ DIR is a directory of Parquet files, its URL, or a Delta table. With --catalog i
 	}
 	c.Flags().SortFlags = false
 	j.option(c, sectionMain, "where",
-		"remove the rows for which `EXPRESSION` is true, such as \"ts < '2025-01-01'\"; "+operatorsHelp)
+		"delete the rows that match `EXPRESSION`, such as \"ts < '2025-01-01'\". "+operatorsHelp)
 	j.option(c, sectionMain, "matching", matchingHelp)
-	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
+	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is then a table name")
 	j.option(c, sectionInput, "writer_time_zone", writerTimeZoneHelp)
 	j.bindKeyFormats(c)
 	j.bindDeltaCommits(c)
@@ -64,7 +65,8 @@ DIR is a directory of Parquet files, its URL, or a Delta table. With --catalog i
 	return c
 }
 
-const matchingHelp = "remove the rows whose keys are in `FILE`: its columns are the key; - is standard input"
+const matchingHelp = "delete the rows that match a row of `FILE` in all of that file's columns, such as a CSV file " +
+	"with a column user_id; also takes a directory, a URL, or - for standard input"
 
 // bindKeyFormats defines the flags with which the file of --matching is read. The dataset determines its types.
 func (j *jobFlags) bindKeyFormats(c *cobra.Command) {
@@ -76,13 +78,14 @@ func (j *jobFlags) bindKeyFormats(c *cobra.Command) {
 		return readsText || f.Name == "input-format"
 	})
 	c.Flags().Lookup("input-format").Usage =
-		"`FORMAT` of the --matching file: parquet, csv, ndjson, arrow or avro (default by its name)"
+		"`FORMAT` of the --matching file: parquet, csv, ndjson, arrow or avro (default: detected)"
 }
 
 // bindUnique defines the flags that keep one row of each key.
 func (j *jobFlags) bindUnique(c *cobra.Command, uniqueHelp, tieHelp string) {
 	j.option(c, sectionMain, "unique_by", uniqueHelp)
 	j.option(c, sectionMain, "newest_by",
-		"with --unique-by: keep the row with the greatest values of `COLUMNS`; null is oldest; in a tie, or without this flag, "+
+		"with --unique-by: among duplicates, keep the row with the highest value of `COLUMNS`, such as updated_at; "+
+			"null counts as lowest. In a tie, or without this flag, "+
 			tieHelp)
 }

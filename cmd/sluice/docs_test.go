@@ -150,7 +150,7 @@ func allSubjects() []string { return append([]string{subjectOfJobs}, sections[1:
 
 // addFlagUse adds a command to the meaning that the flag has in it.
 func addFlagUse(uses []flagUse, f *pflag.Flag, verb string) []flagUse {
-	value, text := pflag.UnquoteUsage(f)
+	value, text := unquoteUsage(f)
 	if i := slices.IndexFunc(uses, func(u flagUse) bool { return u.text == text }); i >= 0 {
 		uses[i].verbs = append(uses[i].verbs, verb)
 		return uses

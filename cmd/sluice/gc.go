@@ -21,16 +21,17 @@ func (a *app) newGC() *cobra.Command {
 	s := publish.Sweep{}
 	var catalog string
 	c := &cobra.Command{
-		Use: "gc DIR [flags]", Short: "Clean up after jobs whose process died", GroupID: groupJobs, Args: exactArgs("DIR"),
-		Long: `Cleans up after jobs whose process died while they wrote to DIR or below it. DIR is a directory or a URL, or
-with --catalog the name of an Iceberg table.
+		Use: "gc DIR [flags]", Short: "Clean up after jobs that crashed or were killed",
+		GroupID: groupJobs, Args: exactArgs("DIR"),
+		Long: `Cleans up after Sluice jobs that crashed or were killed while writing to DIR or below it. DIR is a
+directory or a URL. With --catalog, it is the name of an Iceberg table.
 
-A publish that was interrupted is finished or undone, so that the output has either the new data or the old data. Staged files of
-other dead jobs are removed when they are older than --older-than; until then the jobs can be resumed. The same holds for rows that
-a dead program has sent to a cluster.
+If a job died in the middle of its commit, gc completes or rolls back that commit, so that you have either the old
+data or the new data. It also deletes the temporary files of dead jobs once they are older than --older-than. After
+that, you can no longer resume these jobs.
 
-Running jobs and all other files are not touched. If only heartbeats show whether a job is running, gc waits
-30 seconds for one.`,
+It leaves running jobs and all other files alone. It may wait 30 seconds to find out whether a job on another machine
+is still alive.`,
 		Example: `  sluice gc mart --dry-run
   sluice gc s3://lake/mart --older-than 0
   sluice gc db.events --catalog prod`,
@@ -64,10 +65,10 @@ Running jobs and all other files are not touched. If only heartbeats show whethe
 	}
 	f := c.Flags()
 	f.DurationVar(&s.OlderThan, "older-than", defaultOlderThan,
-		"remove staged files of dead jobs after `AGE`; 0 removes them now (default 24h)")
+		"delete the temporary files of dead jobs once they are older than `AGE`; 0 deletes them now (default 24h)")
 	f.BoolVar(&s.DryRun, "dry-run", false, dryRunHelp)
 	f.StringVar(&catalog, "catalog", "", catalogHelp)
-	section(f, sectionHere, "older-than", "dry-run", "catalog")
+	section(f, sectionMain, "older-than", "dry-run", "catalog")
 	a.outputFlag(c)
 	return c
 }

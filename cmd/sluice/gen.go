@@ -44,9 +44,9 @@ func (a *app) newGenEvents() *cobra.Command {
 	var progress string
 	var dry bool
 	c := &cobra.Command{
-		Use: "events --out DIR [flags]", Short: "Write many small Parquet files of mixed events", Args: noArgs,
-		Long: `Writes many small Parquet files with 20 columns. Every file has events of many types; a quarter of all rows is of the first type.
-The same flags write the same bytes, with any number of threads.`,
+		Use: "events --out DIR [flags]", Short: "Generate small Parquet files of example events", Args: noArgs,
+		Long: `Generates example data for trying out Sluice: many small Parquet files of app events, with 20 columns.
+The column "type" is skewed, with a quarter of all rows in one type. The same flags always produce the same files.`,
 		Example: `  sluice gen events --out landing
   sluice gen events --out landing --rows 20000000 --files 2000`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -58,13 +58,14 @@ The same flags write the same bytes, with any number of threads.`,
 	}
 	f := c.Flags()
 	f.SortFlags = false
-	f.StringVar(&o.Dir, "out", "", "write the files to `DIR` or a URL, which must be empty or not exist")
+	f.StringVar(&o.Dir, "out", "", "write the files to `DIR`, a new or empty directory or URL")
 	f.Int64Var(&o.Rows, "rows", genRows, fmt.Sprintf("write `N` rows in total (default %d)", genRows))
 	f.IntVar(&o.Files, "files", genFiles, fmt.Sprintf("write `N` files (default %d)", genFiles))
 	f.IntVar(&o.Types, "types", genTypes, fmt.Sprintf("use `N` event types (default %d)", genTypes))
 	f.Uint64Var(&o.Seed, "seed", genSeed,
-		fmt.Sprintf("seed of the random values; another `N` makes other data of the same kind (default %d)", genSeed))
-	f.StringVar(&o.Codec, "compression", gen.CodecSnappy, "`CODEC` of the pages: snappy, zstd or none (default snappy)")
+		fmt.Sprintf("use `N` as the random seed (default %d)", genSeed))
+	f.StringVar(&o.Codec, "compression", gen.CodecSnappy,
+		"compress the files with `CODEC`: snappy (default), zstd or none")
 	complete(c, "compression", gen.CodecSnappy, gen.CodecZstd, gen.CodecNone)
 	f.IntVar(&o.Threads, "threads", 0, "write `N` files at a time (default one per CPU)")
 	section(f, sectionProcess, "threads")

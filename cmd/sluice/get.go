@@ -24,7 +24,7 @@ func (a *app) newGet() *cobra.Command {
 			func(w io.Writer, all []model.JobStatus) error { return ui.Jobs(w, all, a.stderr.Now()) }),
 		newList(a, "schedule", "List the schedules of a cluster (jobs with --every), newest first", listSchedules,
 			func(w io.Writer, all []model.JobStatus) error { return ui.Schedules(w, all, a.stderr.Now()) }),
-		newList(a, "executor", "List the executors of a cluster, alive ones first", (*client.Cluster).Executors,
+		newList(a, "executor", "List the executors of a cluster, live ones first", (*client.Cluster).Executors,
 			func(w io.Writer, all []model.ExecutorStatus) error { return ui.Executors(w, all, a.stderr.Now()) }),
 		newList(a, "coordinator", "List the coordinators of a cluster and their states", (*client.Cluster).Coordinators,
 			ui.Coordinators))
@@ -64,15 +64,16 @@ func notNil[T any](s []T) []T {
 }
 
 func (a *app) newDescribe() *cobra.Command {
-	c := &cobra.Command{Use: "describe", Short: "Show the details of a job", GroupID: groupCluster}
+	c := &cobra.Command{Use: "describe", Short: "Show the details of a job on a cluster", GroupID: groupCluster}
 	return a.group(c, "job", a.newDescribeJob())
 }
 
 func (a *app) newDescribeJob() *cobra.Command {
 	return a.asking(&cobra.Command{
-		Use: "job ID [flags]", Short: "Show the specification, the stages and the result of a job", Args: jobArgs,
+		Use: "job ID [flags]", Short: "Show the options, the stages and the result of a job", Args: jobArgs,
 		Aliases: []string{"schedule"},
-		Long:    "Shows the specification, the stages and the result of a job. For a schedule it shows the last runs, too.",
+		Long: "Shows the options, the stages and the result of a job. If ID is a schedule (a job with --every), " +
+			"it also shows the latest runs.",
 	}, func(ctx context.Context, cluster *client.Cluster, args []string) error {
 		id := model.JobID(args[0])
 		st, err := cluster.Job(ctx, id)

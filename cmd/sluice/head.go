@@ -25,8 +25,10 @@ func (a *app) newHead() *cobra.Command {
 	c := &cobra.Command{
 		Use: "head PATH... [flags]", Short: "Show the columns and the first rows of a file or dataset", GroupID: groupJobs,
 		Args: cobra.MinimumNArgs(1),
-		Long: `Prints the columns with their types, and the first ten rows. PATH is a file, a directory, a glob, a URL or a table.
-The command opens as few files as it can, and the columns are those of these files.`,
+		Long: `Prints the column names and types, and the first ten rows. Use it to check how Sluice reads your data
+before you run a job. PATH is a file, a directory, a quoted glob, a URL or a table.
+
+It opens only as many files as it needs, so you may not see a column that only other files have.`,
 		Example: `  sluice head orders.csv
   sluice head mart -n 3 --select day,amount --where "amount > 100"`,
 		RunE: func(c *cobra.Command, args []string) error {

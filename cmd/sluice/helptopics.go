@@ -19,15 +19,17 @@ type helpTopic struct {
 var helpTopics = []helpTopic{
 	{
 		name: "repairs", title: "Repairs",
-		about: "These flags correct a dataset or its list of read files, or permit what a job has refused. " +
-			"A message names the flag when a job needs it.",
+		about: "You rarely need these flags. They repair a dataset or an incremental load (--new), or allow " +
+			"something that Sluice refuses by default. When a job needs one of them, its message usually tells you " +
+			"which.",
 		flags: strings.Fields(`widen refill again as-they-are allow-loss keep-options from-now moved-from changed
 			duplicates base prefer plain-files drop-directory-names file-buckets writer-time-zone assume-safe-writers
 			will-regenerate-manifest`),
 	},
 	{
 		name: "tuning", title: "Tuning",
-		about: "These flags change the speed of a job, or what it uses. The defaults suit most jobs.",
+		about: "These flags tune the speed of a job, and limit the resources that it uses. The defaults suit most " +
+			"jobs.",
 		flags: strings.Fields(`split-size open-cost initial-partition-num min-partition-size buckets max-partition-values
 			writers-per-task execution slots no-fsync csv-one-line max-record-size pool max-threads max-memory max-scratch
 			replicas`),

@@ -23,9 +23,9 @@ type historyOptions struct {
 func (o *historyOptions) bindHistory(c *cobra.Command, group, what string) {
 	f := c.Flags()
 	f.StringVar(&o.History, "history", "",
-		"add a record of "+what+" to the history in `DIR`, a directory or a URL, also if it fails (SLUICE_HISTORY)")
+		"record "+what+" in the job history at `DIR`, a directory or URL that sluice ui can show (env SLUICE_HISTORY)")
 	f.StringVar(&o.HistoryKeep, "history-keep", "",
-		"remove records from the history after `TIME`, such as 30d (SLUICE_HISTORY_KEEP; default 90d)")
+		"keep the records in the job history for `TIME`, such as 30d (default 90d; env SLUICE_HISTORY_KEEP)")
 	if group != "" {
 		section(f, group, "history", "history-keep")
 	}

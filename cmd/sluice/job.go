@@ -66,7 +66,7 @@ type jobFlags struct {
 // bindFile defines -f, and the flag for the key that only `sluice delete` has otherwise.
 func (j *jobFlags) bindFile(c *cobra.Command) {
 	c.Flags().StringVarP(&j.file, "file", "f", "",
-		"read the job from the YAML `FILE`; - is standard input. Flags override its keys")
+		"read the job from the YAML `FILE`, or from standard input with -; flags override the settings in the file")
 	if err := c.MarkFlagFilename("file", "yaml", "yml"); err != nil {
 		panic(err) // the flag is not defined: a mistake in this package
 	}

@@ -28,20 +28,22 @@ func (a *app) newKeep() *cobra.Command {
 	var j jobFlags
 	var k keepFlags
 	c := &cobra.Command{
-		Use: "keep TARGET... [flags]", Short: "Keep tables and directories compacted", GroupID: groupJobs,
+		Use: "keep TARGET... [flags]", Short: "Compact many tables and directories automatically", GroupID: groupJobs,
 		Args: cobra.ArbitraryArgs,
-		Long: `Examines tables and directories, and runs ` + "`sluice compact`" + ` on those that are due, the one that has waited longest first.
+		Long: `Checks many tables and directories, and runs ` + "`sluice compact`" + ` on those that need it. It does
+one round of this work, or repeats it with --every. Start with --dry-run, which prints a health report with the worst
+table first.
 
-TARGET is a directory or a URL with plain files or a Delta table, or a pattern for Iceberg tables in --catalog, such as
-'table:sales.*'; there * also matches nested namespaces. A table with the property sluice.keep=false is left out.
+TARGET is a directory, a Delta table, or a pattern for Iceberg tables in --catalog, such as 'table:sales.*'. To leave
+a table alone, use --exclude or set its property sluice.keep=false.
 
-A partition that has got no file for --compact-after is compacted. In a busy one, neighbours of similar size are merged once it has
-50 small files and delete files. --expire-snapshots applies to the tables, and also cleans the logs of Delta.
+Sluice compacts a partition once it has received no new file for an hour (--compact-after), or once it has 50 small
+files.
 
-A table that is refused or fails does not stop the others; without --every the exit code is then not 0. Nothing is stored, so the
-command can be killed at any time, and can run twice at once.
+If one table fails, the others are still compacted; without --every, the exit code then tells you of the failure. You
+can safely kill the command at any time.
 
---dry-run is a health report, with the worst table first. It needs only the right to read.`,
+Manual: docs/guides/compact-and-keep.md`,
 		Example: `  sluice keep --catalog prod 'table:*' --dry-run
   sluice keep --catalog prod 'table:sales.*' s3://lake/mart --every 15m \
       --expire-snapshots 7d
@@ -58,28 +60,35 @@ command can be killed at any time, and can run twice at once.
 	}
 	f := c.Flags()
 	f.SortFlags = false
-	j.option(c, sectionMain, "catalog", catalogHelp+"; it applies to the targets that begin with table:")
-	f.DurationVar(&k.every, "every", 0, "begin a round at intervals of `TIME`, such as 15m, until a signal arrives (default one round)")
+	j.option(c, sectionMain, "catalog", catalogHelp+"; used for targets that begin with table:")
+	f.DurationVar(&k.every, "every", 0,
+		"start a round every `TIME`, such as 15m, until you stop the command (default: only one round)")
 	j.option(c, sectionMain, "expire_snapshots",
-		"expire the snapshots of tables that were replaced more than `AGE` ago, such as 7d, remove the files that only they need, and clean the logs of Delta")
+		"expire the table snapshots that were replaced more than `AGE` ago, such as 7d, delete the files that only "+
+			"they use, and clean up old Delta log entries; this cannot be undone")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)
 	j.option(c, sectionMain, "cluster_by", reclusterHelp)
 	j.option(c, sectionMain, "compact_after",
-		"compact a partition when it has got no file for `TIME` (default "+model.DefaultCompactAfter+")")
-	f.StringArrayVar(&k.Exclude, "exclude", nil, "leave out the tables, directories and subdirectories that match `PATTERN`, such as 'sales.tmp_*'; repeatable")
-	f.Var(&k.MaxBytes, "max-bytes", "start no further partition when a round would rewrite more than `SIZE`")
-	f.DurationVar(&k.MaxTime, "max-time", 0, "start no further job when a round has taken `TIME`")
+		"compact a partition once it has received no new file for `TIME` (default "+model.DefaultCompactAfter+")")
+	f.StringArrayVar(&k.Exclude, "exclude", nil,
+		"skip the tables, directories and subdirectories that match `PATTERN`, such as 'sales.tmp_*'; repeatable")
+	f.Var(&k.MaxBytes, "max-bytes", "rewrite at most about `SIZE` in each round, and leave the rest for later rounds")
+	f.DurationVar(&k.MaxTime, "max-time", 0, "start no more compactions once a round has run for `TIME`")
 	f.BoolVar(&k.DryRun, "dry-run", false, "show the state of each table and what a round would do, and change nothing")
 	section(f, sectionMain, "every", "exclude", "max-bytes", "max-time", "dry-run")
 	k.bindJobs(c, &j)
 	f.DurationVar(&k.OlderThan, "older-than", keep.DefaultOlderThan,
-		"remove the files of a compaction that died before it published after `AGE`, as sluice gc does; 0 removes them now (default 24h)")
+		"delete the temporary files of crashed compactions once they are older than `AGE`; 0 deletes them now "+
+			"(default 24h)")
 	section(f, sectionAdvanced, "older-than")
 	j.flags.bind(f)
-	k.cluster.bind(c, "", "run the compactions on the cluster of the coordinator at `HOST:PORT`, for up to 8 tables at a time; this process still examines the tables (SLUICE_COORDINATOR)")
-	j.option(c, sectionHere, "metrics_file", "write metrics to `FILE` after each round; node_exporter collects files whose names end in .prom")
+	k.cluster.bind(c, "",
+		"run the compactions on the cluster whose coordinator is at `HOST:PORT`, up to 8 tables at a time; this "+
+			"process still checks the tables (env SLUICE_COORDINATOR)")
+	j.option(c, sectionHere, "metrics_file",
+		"write Prometheus metrics to `FILE` after each round; for node_exporter, end the name in .prom")
 	f.StringVar(&k.http, "http", "", "serve health checks and metrics (/metrics) at `HOST:PORT`")
-	f.BoolVar(&k.cluster.insecure, "insecure", false, "let --http listen on other interfaces than loopback without a token")
+	f.BoolVar(&k.cluster.insecure, "insecure", false, "let other machines connect to --http without a token")
 	section(f, sectionHere, "http", "insecure")
 	j.flags.bindHistory(c, sectionHere, "each job")
 	a.outputFlag(c)
@@ -89,17 +98,22 @@ command can be killed at any time, and can run twice at once.
 // bindJobs defines the flags that keep passes to its compactions.
 func (*keepFlags) bindJobs(c *cobra.Command, j *jobFlags) {
 	j.option(c, sectionFiles, "target_file_size",
-		fmt.Sprintf("start a new file at about `SIZE` (default that of each table, or %s)", model.DefaultTargetFileSize))
-	j.option(c, sectionFiles, "verify", "`HOW` to check new files: rows (default), or content",
+		fmt.Sprintf("aim for files of about `SIZE` (default: the table's own setting, or %s)",
+			model.DefaultTargetFileSize))
+	j.option(c, sectionFiles, "verify", verifyOutputHelp,
 		valuesOf(model.VerifyRows, model.VerifyContent)...)
 	j.option(c, sectionAdvanced, "file_buckets",
-		"`HOW` to treat the numbers in file names such as 000002_0: keep (default) merges only files of one bucket, ignore states that they are no buckets",
+		"`HOW`: how to handle files with Hive-style names such as 000002_0: keep (default) treats the number as a "+
+			"bucket, and merges only files of the same bucket; ignore merges them freely",
 		valuesOf(model.FileBucketsKeep, model.FileBucketsIgnore)...)
 	j.option(c, sectionAdvanced, "on_bad_file",
-		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; skip reads all files before each job, and leaves only that file", valuesOf(model.BadFileFail, model.BadFileSkip)...)
+		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; skip checks the files first, "+
+			"and compacts the other files of that partition",
+		valuesOf(model.BadFileFail, model.BadFileSkip)...)
 	j.bindDeltaCommits(c)
-	j.option(c, sectionAdvanced, "timeout", "fail a compaction that has not begun to commit `TIME` after its start, such as 2h (default no limit)")
-	j.option(c, sectionAdvanced, "pool", "run the compactions in `POOL` of the cluster")
+	j.option(c, sectionAdvanced, "timeout",
+		"fail a compaction that has not started to commit within `TIME`, such as 2h (default: no limit)")
+	j.option(c, sectionAdvanced, "pool", "run the compactions in the cluster's scheduling pool `POOL`")
 	j.option(c, sectionAdvanced, "max_threads", "let a compaction use at most `N` threads of the cluster")
 }
 

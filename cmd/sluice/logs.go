@@ -16,10 +16,10 @@ func (a *app) newLogs() *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
 		Use: "logs ID [flags]", Short: "Show the events of a job", GroupID: groupCluster, Args: jobArgs,
-		Long: `Shows the events of a job from the journal of the cluster: stages, failed attempts with their reasons, lost executors, repeated map
-tasks, and publish steps. Executors write their own log to stderr.`,
+		Long: `Shows what has happened to a job on a cluster: its stages, failed tasks and their errors, lost
+executors, and the steps of its commit. For the log of an executor itself, look at that process's stderr.`,
 	}
-	c.Flags().BoolVarP(&follow, "follow", "f", false, "continue until the job has ended")
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events until the job ends")
 	section(c.Flags(), sectionHere, "follow")
 	return a.asking(c, func(ctx context.Context, cluster *client.Cluster, args []string) error {
 		return a.logs(ctx, cluster, model.JobID(args[0]), follow)

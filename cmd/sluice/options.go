@@ -68,62 +68,86 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.bindSingleFile(c)
 	j.bindOutTable(c)
 	j.option(c, sectionInput, "merge_schema",
-		"accept input files with different schemas: a missing column is null, names may differ in case, and a column of several types gets the type that represents all values exactly (int and double, decimals, times)")
+		"accept input files with different schemas: missing columns become null, and differing types are widened, "+
+			"such as int to double")
 	j.bindInput(c)
 	j.option(c, sectionInput, "on_bad_file",
-		"`HOW` to treat a damaged input file: fail (default), or skip, which reads every file twice and lists the skipped files in the receipt", valuesOf(model.BadFileFail, model.BadFileSkip)...)
-	j.option(c, sectionInput, "plain_files",
-		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
+		"`HOW`: how to handle a damaged input file: fail (default) stops the job; skip leaves the file out and "+
+			"reports it, but reads every file twice",
+		valuesOf(model.BadFileFail, model.BadFileSkip)...)
+	j.option(c, sectionInput, "plain_files", plainFilesHelp)
 	j.option(c, sectionMain, "partition_by",
-		"make a directory name=value for each value of `COLUMNS` and remove them from the files; separate columns by commas, or repeat the flag; of a timestamp, which stays in the files, 'year(ts) as year, month(ts) as month, day(ts) as day' makes year=2024/month=5/day=1, 'date(ts) as dt' makes dt=2024-05-01, and 'day(ts)' makes ts_day=2024-05-01, as do year, month and hour; all are in UTC, unless you write \"day(ts at time zone 'Europe/Berlin')\"")
+		"write a Hive-style directory (column=value) for each value of `COLUMNS`. To partition by time, use "+
+			"'day(ts)', which gives ts_day=2024-05-01, or 'year(ts) as year, month(ts) as month', which gives "+
+			"year=2024/month=5. Days are in UTC by default")
 	j.option(c, sectionMain, "by",
-		"partition by Spark's hash of `COLUMNS`: into -n partitions, or into --initial-partition-num, of which small neighbours are merged up to the target file size, in each directory of --partition-by")
+		"hash-partition by `COLUMNS`, with the same hash as Spark; you get -n partitions, or without -n, partitions "+
+			"of about the target file size")
 	j.option(c, sectionMain, "range_by",
-		"partition by ranges of `COLUMNS`: -n ranges, or one for each file; with --sort-within on the same columns the whole output is sorted")
+		"range-partition by `COLUMNS`; add --sort-within with the same columns to sort the whole output")
 	j.option(c, sectionMain, "cluster_by",
-		"store rows with near values in all of `COLUMNS`, two or more, in one partition, so that readers that filter by any of them skip files")
+		"store rows with similar values of two or more `COLUMNS` in the same files (like Z-order), so that a filter "+
+			"on any of them can skip files")
 	j.option(c, sectionMain, "n",
-		"make exactly `N` partitions; without another partitioning flag rows are distributed round robin")
+		"split the rows into `N` partitions; round robin, unless you add --by, --range-by or --cluster-by")
 	j.option(c, sectionMain, "shuffle_rows",
-		"write all rows in a random order, for training data: `SEED` is a whole number that selects the order; the files, of which there are -n, or as many as --max-rows-per-file or the target size require, have equal numbers of rows")
-	j.option(c, sectionMain, "rebalance", "with --by: also divide large partitions")
-	j.option(c, sectionMain, "no_shuffle", "keep rows where they are: every map task writes its own files")
-	j.option(c, sectionMain, "sort_within",
-		"sort the rows of each partition by `COLUMNS`: ascending with nulls first, or as 'ts desc' descending with nulls last; the names of its files have the same order")
+		"write the rows in random order, for example as training data; the same `SEED`, such as 42, gives the same "+
+			"order")
+	j.option(c, sectionMain, "rebalance",
+		"with --by alone: split skewed partitions that exceed the target file size, even if that separates rows with "+
+			"the same key")
+	j.option(c, sectionMain, "no_shuffle",
+		"skip the shuffle: each task writes the rows that it reads to its own files, which can give you many small "+
+			"files")
+	j.option(c, sectionMain, "sort_within", sortWithinHelp)
 	j.bindUnique(c,
-		"keep one row for each value of `COLUMNS`, in all partitions together; '*' keeps the first of equal rows; an append adds only keys that the output lacks, and --mode upsert also replaces stored rows",
-		"the later row wins")
+		"remove duplicates: keep one row for each value of `COLUMNS`, across all partitions; '*' compares whole "+
+			"rows. An append skips keys that the output already has, while --mode upsert replaces their rows",
+		"the last row in the input is kept")
 	j.option(c, sectionFiles, "mode",
-		"`MODE` for an output that is not empty: error (default), append, upsert (add rows, and replace those with the same --unique-by), overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)
+		"`MODE`: what to do if the output already has data: error (default), append, upsert (insert or replace rows "+
+			"by --unique-by), overwrite (replace all old data, even with --where), overwrite_partitions (replace "+
+			"every partition that gets a new row) or ignore (do nothing)", model.Modes...)
 	j.option(c, sectionFiles, "replace_where", replaceWhereHelp)
 	j.option(c, sectionAdvanced, "drop_directory_names",
-		"let an overwrite of the input dissolve directories such as mart/DE, whose names are no columns and are lost")
+		"allow overwriting a dataset in place although its directory names would be lost, such as DE and FR in "+
+			"shops/DE and shops/FR")
 	j.option(c, sectionFiles, "widen",
-		"when rows are added: if a value does not fit the type of its column in the output, give the column a type for all old and new values, or that of --type, and write the files with the old type again")
+		"if new values do not fit a column of the existing output, widen its type (such as bigint to double, or to "+
+			"your --type) and rewrite the old files")
 	j.option(c, sectionFiles, "no_fsync",
-		"do not wait until the files are on the disk: after a power failure some may be empty; not with a mode that removes old files")
+		"do not wait for the files to reach the disk; this is faster, but a power failure can leave empty files. Not "+
+			"allowed if the job removes old files")
 	j.bindFiles(c)
 	j.option(c, sectionFiles, "file_name",
-		fmt.Sprintf("`PATTERN` for the names of output files, with {task}, {file} and {uuid}, such as data-{file}.parquet; {value}.csv writes a file for each value of --partition-by, and {input}.parquet one for each input file; only a new or empty directory takes these two, or needs no {uuid} (default %s)", model.DefaultFileName))
+		fmt.Sprintf("name the output files by `PATTERN`, such as data-{file}.parquet; {task} and {file} are "+
+			"counters, and appends also need {uuid}. In a new directory, {value}.csv writes one file per "+
+			"--partition-by value, and {input}.parquet one per input file (default %s)", model.DefaultFileName))
 	j.option(c, sectionFiles, "spark_table",
-		"with --by and -n: name the files as Spark names those of a bucketed table, and print the CREATE TABLE statement of the table `NAME`")
-	j.option(c, sectionFiles, "write_partition_columns",
-		"keep the columns of --partition-by in the files, too: for readers of single files; pandas and pyarrow then need partitioning=None. Delta refuses it, and Iceberg always keeps them")
+		"with --by and -n: write a bucketed table for Spark, like bucketBy, and print the CREATE TABLE statement "+
+			"that registers it as `NAME`")
+	j.option(c, sectionFiles, "write_partition_columns", partitionColumnsHelp)
 	j.option(c, sectionAdvanced, "split_size",
-		fmt.Sprintf("read at most `SIZE` of input in one map task (default %s)", ui.Size(int64(model.DefaultSplitSize))))
+		fmt.Sprintf("give each map task at most `SIZE` of input (default %s)", ui.Size(int64(model.DefaultSplitSize))))
 	j.option(c, sectionAdvanced, "open_cost",
-		fmt.Sprintf("count each file as `SIZE` more than it has when files are grouped into map tasks (default %s; less for a shuffle of many files without --split-size)",
+		fmt.Sprintf("when grouping small files into map tasks, add `SIZE` to each file as the cost of opening it, "+
+			"like Spark's openCostInBytes (default %s, less for a shuffle of many files)",
 			ui.Size(int64(model.DefaultOpenCost))))
 	j.option(c, sectionAdvanced, "initial_partition_num",
-		fmt.Sprintf("`N` partitions that --by makes before small ones are merged (default %d; more for a large input, fewer for a small sorted one)",
+		fmt.Sprintf("with --by and no -n: hash the rows into `N` partitions first, and then merge the small ones "+
+			"(default %d, adjusted to the size of the input)",
 			model.DefaultInitialPartitionNum))
 	j.option(c, sectionAdvanced, "min_partition_size",
-		fmt.Sprintf("merge partitions of --by below `SIZE` with a neighbour, even beyond the target file size (default %s)",
+		fmt.Sprintf("with --by and no -n: merge a partition smaller than `SIZE` with its neighbour, even if the "+
+			"result exceeds the target file size (default %s)",
 			ui.Size(int64(model.DefaultMinPartitionSize))))
 	j.option(c, sectionAdvanced, "buckets",
-		fmt.Sprintf("hash partition values into `N` ranges for the shuffle (default %d; fewer if the plan lets small values share pages)", model.DefaultBuckets))
+		fmt.Sprintf("with --partition-by: use `N` hash buckets during the shuffle; this has nothing to do with "+
+			"bucketed tables (default %d, sometimes fewer)", model.DefaultBuckets))
 	j.option(c, sectionAdvanced, "max_partition_values",
-		fmt.Sprintf("keep separate memory pages for `N` partition values in a process; further values share pages until they are written (default %d; without this option and --buckets, the plan can let all small values share pages)", model.DefaultMaxPartitionValues))
+		fmt.Sprintf("with --partition-by: give at most `N` partition values a memory buffer of their own, and let "+
+			"the others share buffers; this does not change the output (default %d, sometimes fewer)",
+			model.DefaultMaxPartitionValues))
 	j.bindLanding(c)
 	j.bindSchedule(c)
 	j.bindFormats(c)
@@ -133,93 +157,114 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 // bindLanding defines the flags of jobs that read only new files.
 func (j *jobFlags) bindLanding(c *cobra.Command) {
 	j.option(c, sectionLanding, "new",
-		"read only the input files that earlier jobs with this output have not read, and append their rows, exactly once; schemas are merged, and a file that does not fit is set aside")
+		"append only the input files that have not been loaded into this output yet. A file that is damaged or does "+
+			"not fit the schema is skipped and reported, normally with exit code 0")
 	j.option(c, sectionLanding, "read_list",
-		"keep the list of the files that were read in `DIR` (default _NAME.read-list next to the output NAME)")
+		"store the list of files that --new has loaded in `DIR` (default: _NAME.read-list, next to the output NAME)")
 	j.option(c, sectionLanding, "from_now",
-		"mark the files that are in the input now as read, and read none: for an output that has their rows already")
+		"mark all current input files as loaded, so that --new skips them; use it only if the output already has "+
+			"their rows")
 	j.option(c, sectionLanding, "changed",
-		"`HOW` to treat a file that was read and has other content now: aside (default) does not read it; read reads all its rows, which is right only for a new file under an old name",
+		"`HOW`: how --new handles a file that has changed since it was loaded: aside (default) skips and reports it; "+
+			"read appends all its rows and keeps the old ones, so use it only if a new file reuses an old name",
 		valuesOf(model.ChangedAside, model.ChangedRead)...)
 	j.option(c, sectionLanding, "duplicates",
-		"`HOW` to treat a file whose content was read under another name: skip reports it; read adds its rows, also if an earlier job has skipped it (default: skip, but an upsert reads it unless it was only moved or compressed)",
+		"`HOW`: how --new handles a copy of a loaded file under another name: skip reports it, and read loads it "+
+			"again (default skip; an upsert loads it, unless the file was only moved or compressed)",
 		valuesOf(model.DuplicatesSkip, model.DuplicatesRead)...)
 	j.option(c, sectionLanding, "settle",
-		fmt.Sprintf("read a file only after it has not changed for `TIME`; 0 if files get their names when they are complete (default %s; 0 for objects other than append blobs)", model.DefaultSettle))
+		fmt.Sprintf("with --new: load a file only after it has been unchanged for `TIME`, in case it is still being "+
+			"written (default %s; 0 in object stores, except for Azure append blobs)", model.DefaultSettle))
 	j.option(c, sectionLanding, "moved_from",
-		"the input is the one that earlier jobs have read at the path `OLD`; none: it is another one, although files have the same names and content")
+		"tell --new that the input directory has moved from `OLD`, so that its files are not loaded again; pass none "+
+			"if it is a different input whose files only look the same")
 	j.option(c, sectionLanding, "again",
-		"read the files of the list again, and no new ones, and replace the partitions that --where selects")
+		"rebuild the partitions that --where selects from the files that --new has already loaded; you can lose rows "+
+			"that other jobs appended to these partitions")
 	j.option(c, sectionLanding, "as_they_are",
-		"with --again: replace the rows of the file `PATH`, which was corrected, has grown or was removed, by those that it has now; a directory stands for its changed and grown files; with --from-now: mark only these files; may be repeated")
+		"with --again: accept that the input file `PATH` has been changed or deleted since it was loaded, and use "+
+			"its current content. With --from-now: mark only this file as loaded. Can be a directory; repeatable")
 	j.option(c, sectionLanding, "allow_loss",
-		"with --again: also remove rows that cannot be read again, because their files are gone or other jobs have added them")
+		"with --again: continue even if rows are lost, for example because their input files are gone")
 	j.option(c, sectionLanding, "keep_options",
-		"with --again: read each file with the options with which it was read before, such as --date-format or --type; files that need different options take one job each, and their rows are missing until it has ended")
+		"with --again: read each file with the options that it was first loaded with, such as --date-format; this "+
+			"can take several jobs, and rows are missing until the last one ends")
 }
 
 // bindInput defines the flags that select columns and rows of the input.
 func (j *jobFlags) bindInput(c *cobra.Command) {
 	j.option(c, sectionInput, "base",
-		"read directories named column=value as columns only below `DIR` (default the inputs themselves; with several inputs, the column=value directories at the end of their paths)")
+		"turn the column=value directories below `DIR` into columns, like Spark's basePath; use --base lake to get "+
+			"the column day from the input lake/day=2024-05-01")
 	j.option(c, sectionInput, "prefer",
-		"read a column that is both in a file and in the name of its directory from `WHERE`: path (default) or file",
+		"`WHERE`: where to take a column from if it is both in a file and in its directory name: path (default) or "+
+			"file",
 		valuesOf(model.PreferPath, model.PreferFile)...)
-	j.option(c, sectionInput, "hive_types",
-		"`COLUMN=TYPE` for columns that come from directory names: string, int, bigint, float, double, boolean, date, timestamp or decimal(p,s); default is the first of int, bigint, double, date and timestamp that represents every value exactly, else string")
+	j.option(c, sectionInput, "hive_types", hiveTypesHelp)
 	j.bindFileNameColumn(c)
 	j.bindTables(c)
-	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all); 'a as b' renames a column, '*, a as b' keeps all others, and '* exclude (a, b)' drops columns; other flags use the new names")
+	j.option(c, sectionInput, "select",
+		"read only `COLUMNS`, in this order; 'a as b' renames a column, '*, a as b' also keeps the others, and '* "+
+			"exclude (a, b)' drops columns. Use the new names in other flags")
 	j.option(c, sectionInput, "where",
-		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; "+operatorsHelp)
+		"read only the rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\". "+operatorsHelp)
 }
 
 // operatorsHelp ends the description of --where.
-const operatorsHelp = "operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00; now() - interval '30 days' and current_date are fixed once for the job"
+const operatorsHelp = "You can use =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or and not. Times " +
+	"are in UTC unless you add an offset, such as +02:00"
 
 // catalogHelp describes --catalog.
-const catalogHelp = "the Iceberg `CATALOG` of the tables: a REST or SQLite URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"
+const catalogHelp = "find Iceberg tables in `CATALOG`: a REST or SQLite URI, or a catalog name from your pyiceberg " +
+	"configuration"
 
 // asOfHelp describes --as-of.
-const asOfHelp = "read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time"
+const asOfHelp = "time travel: read tables as of `STATE`, which is a timestamp, a Delta version, or an Iceberg " +
+	"snapshot id, tag or branch"
 
 // writerTimeZoneHelp describes --writer-time-zone.
-const writerTimeZoneHelp = "the time `ZONE`, such as Europe/Berlin, of the timestamp partitions that the log of a Delta table has without a zone"
+const writerTimeZoneHelp = "the time `ZONE` in which a Delta table was written, such as Europe/Berlin; needed if " +
+	"Spark partitioned it by a timestamp column, because the Delta log may not record the zone"
 
 // bindTables defines the flags for inputs that are tables.
 func (j *jobFlags) bindTables(c *cobra.Command) {
-	j.option(c, sectionInput, "catalog", catalogHelp+"; an input table:db.events is a table in it")
+	j.option(c, sectionInput, "catalog", catalogHelp+"; write an input table as table:db.events")
 	j.option(c, sectionInput, "as_of", asOfHelp)
 	j.option(c, sectionInput, "writer_time_zone", writerTimeZoneHelp)
 }
 
 // bindOutTable defines the flags for an output that is a table.
 func (j *jobFlags) bindOutTable(c *cobra.Command) {
-	j.option(c, sectionFiles, "out_table", "write the output to the Iceberg table `NAME` in --catalog, such as db.events")
+	j.option(c, sectionFiles, "out_table", "write to the Iceberg table `NAME`, such as db.events; needs --catalog")
 	j.bindDeltaCommits(c)
 }
 
 // bindDeltaCommits defines the flags that permit a commit to a Delta table.
 func (j *jobFlags) bindDeltaCommits(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "assume_safe_writers",
-		"commit to a Delta table in S3: all programs that write it meanwhile use conditional writes, which Spark does not by default")
+		"allow writing to a Delta table in S3: you confirm that all concurrent writers use conditional writes. Spark "+
+			"does not by default, and commits can then be lost")
 	j.option(c, sectionAdvanced, "will_regenerate_manifest",
-		"commit to a Delta table that keeps a symlink manifest: you generate the manifest again after the job")
+		"allow writing to a Delta table that has a symlink manifest; Sluice does not update the manifest, so you "+
+			"must regenerate it afterwards")
 }
 
 // bindFileNameColumn defines --file-name-column.
 func (j *jobFlags) bindFileNameColumn(c *cobra.Command) {
 	j.option(c, sectionInput, "file_name_column",
-		"add a column `NAME` with the absolute path or the URL of the file that contains the row; parts of the path become columns by a pattern such as 'landing/{year}/{month}/*.json'")
+		"add a column `NAME` with the full path or URL of each row's input file")
 }
 
 // bindShare defines the flags that name a job on a cluster, and limit what it uses there.
 func (j *jobFlags) bindShare(c *cobra.Command) {
-	j.option(c, sectionAdvanced, "name", "`NAME` of the job in lists and receipts (default the last part of --out)")
+	j.option(c, sectionAdvanced, "name",
+		"`NAME` of the job in job lists, receipts and metrics (default: the last part of --out)")
 	j.option(c, sectionAdvanced, "key",
-		"`KEY` that makes the job repeatable: an append adds nothing if the output has the rows of this name and key; on a cluster, the same job with this key joins the first one while that runs")
+		"make an append safe to retry: add nothing if a job with the same `KEY` and --name has already appended to "+
+			"this output. Give each batch its own key, such as its date")
 	j.option(c, sectionAdvanced, "refill",
-		"when an append with --key is repeated: load the rows of those of its partitions that are empty now, instead of refusing the job")
+		"when you repeat an append with --key after removing some of its partitions: load these partitions again "+
+			"instead of failing")
 	j.bindLimits(c)
 }
 
@@ -227,117 +272,158 @@ func (j *jobFlags) bindShare(c *cobra.Command) {
 func (j *jobFlags) bindLimits(c *cobra.Command) {
 	j.bindTimeout(c)
 	j.option(c, sectionAdvanced, "pool",
-		"run the job in `POOL` of the cluster: pools share the threads evenly, and so do the jobs of a pool")
-	j.option(c, sectionAdvanced, "max_threads", "use at most `N` threads at a time, over all executors")
-	j.option(c, sectionAdvanced, "max_memory", "use at most `SIZE` of memory at a time, over all executors")
+		"`POOL`: the job's scheduling pool, such as backfill; all pools get an equal share of the cluster's threads")
+	j.option(c, sectionAdvanced, "max_threads", "let the job use at most `N` threads of the cluster")
+	j.option(c, sectionAdvanced, "max_memory", "let the job use at most `SIZE` of the cluster's memory")
 	j.option(c, sectionAdvanced, "max_scratch",
-		"use at most `SIZE` of scratch space for map outputs; a job that needs more fails")
+		"fail the job if its shuffle data needs more than `SIZE` of disk space")
 	j.option(c, sectionAdvanced, "replicas",
-		"store each map output on `N` executors: 1, or 2, so that the loss of one executor loses none (default 1)")
+		"keep `N` copies of the shuffle data on a cluster: 1 (default), or 2 to avoid recomputing it when an "+
+			"executor is lost")
 }
 
 // bindTimeout defines --timeout.
 func (j *jobFlags) bindTimeout(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "timeout",
-		"fail the job, and leave the output unchanged, if it has not begun to commit `TIME` after its start, such as 2h; waiting counts, and each job of a schedule has this time (default no limit)")
+		"fail the job if it has not started to commit within `TIME`, such as 2h, including any time spent waiting; "+
+			"the output then stays unchanged (default: no limit)")
 }
 
 // bindFiles defines the flags about the content of output files.
 func (j *jobFlags) bindFiles(c *cobra.Command) {
 	j.option(c, sectionFiles, "target_file_size",
-		fmt.Sprintf("start a new output file at about `SIZE` (default %s)", ui.Size(int64(model.DefaultTargetFileSize))))
+		fmt.Sprintf("aim for output files of about `SIZE` (default %s)", ui.Size(int64(model.DefaultTargetFileSize))))
 	j.option(c, sectionFiles, "row_group_size",
-		fmt.Sprintf("`SIZE` of the row groups in output files, in bytes (default %s, more with many columns)",
+		fmt.Sprintf("aim for Parquet row groups of about `SIZE`, in bytes (default %s, more if there are many columns)",
 			ui.Size(int64(model.DefaultRowGroupSize))))
 	j.option(c, sectionFiles, "row_group_rows",
-		"write row groups of `N` rows, whatever their size; those at the end of a file can have fewer")
+		"write Parquet row groups of `N` rows instead of sizing them in bytes")
 	j.option(c, sectionFiles, "max_rows_per_file", "write at most `N` rows to an output file")
 	j.option(c, sectionFiles, "compression",
-		"`CODEC` of the output: keep (default: the codec of the input), zstd, snappy, gzip, lz4 or none",
+		"compress the output with `CODEC`: zstd, snappy, gzip, lz4, none, or keep (default), which uses the codec of "+
+			"the input",
 		model.Compressions...)
 	j.option(c, sectionFiles, "compression_level",
-		fmt.Sprintf("`N` for zstd: 1 (default, fastest) to 3, or %d to %d, which all give the smallest files and are several times slower",
+		fmt.Sprintf("use zstd level `N`: 1 (default) to 3 are fast; %d to %d all select the same strongest setting, "+
+			"which is several times slower",
 			model.ArchiveLevel, model.MaxCompressionLevel))
 	j.option(c, sectionFiles, "bloom_filter",
-		"write a Bloom filter for `COLUMNS` in every row group, so that readers skip row groups without the value that they look for")
+		"write Parquet Bloom filters for `COLUMNS`, which speed up lookups of single values")
 	j.option(c, sectionFiles, "delta",
-		"write integers that rarely repeat as differences (DELTA_BINARY_PACKED): smaller files, which Impala before 4.0, Hive before 3 and parquet-mr before 1.8 cannot read")
+		"use Parquet's DELTA_BINARY_PACKED encoding for integers that rarely repeat (unrelated to Delta Lake); files "+
+			"get smaller, but Impala before 4.0, Hive before 3 and parquet-mr before 1.8 cannot read them")
 	j.option(c, sectionFiles, "verify",
-		"`HOW` to check the output before it is published: rows (default) compares row counts of the footers, content also reads the files back and compares the content hash", valuesOf(model.VerifyRows, model.VerifyContent)...)
+		verifyOutputHelp, valuesOf(model.VerifyRows, model.VerifyContent)...)
 	j.option(c, sectionAdvanced, "file_buckets",
-		"`HOW` to treat the numbers in the names of the output's files, such as 000002_0: keep states that they are the buckets of a table, ignore that they are not (default keep for the names of bucketed tables of Spark, Trino, Presto and Athena)",
+		"`HOW`: how to handle files with Hive-style names such as 000002_0: keep treats the number as the bucket of "+
+			"a bucketed table, and ignore does not (default: keep for the file names that Spark, Trino, Presto and "+
+			"Athena give to buckets)",
 		valuesOf(model.FileBucketsKeep, model.FileBucketsIgnore)...)
 	j.option(c, sectionAdvanced, "writers_per_task",
-		fmt.Sprintf("write at most `N` files at a time in a task, including files that are being synced or uploaded (default %d more than the task has threads, and in a bucket as many uploads as memory and the store permit)", model.DefaultWritersPerTask))
+		fmt.Sprintf("let each task write or upload at most `N` files at once (default: its threads plus %d; in an "+
+			"object store, as many as memory and the store allow)",
+			model.DefaultWritersPerTask))
 }
 
 // bindFormats defines the flags about file formats and text files.
 func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.bindInputFormats(c)
 	j.option(c, sectionText, "csv_out_delimiter",
-		"`CHAR` between the fields of CSV output (default --csv-delimiter, or else a comma)")
-	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson, arrow, json-array for one file, or delta for a new Delta table",
+		"separate the fields of CSV output with `CHAR` (default: --csv-delimiter, or else a comma)")
+	j.option(c, sectionFiles, "format",
+		"`FORMAT` of the output: parquet (default), csv, ndjson, arrow, delta (creates a Delta table) or json-array "+
+			"(only for a single file)",
 		append(valuesOf(model.Formats...), string(model.FormatJSONArray), string(model.FormatDelta))...)
 }
 
 // bindInputFormats defines the flags about the formats of input files.
 func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionText, "csv_delimiter",
-		"`CHAR` between the fields of CSV (default detected in input, a comma in output)")
+		"`CHAR`: the CSV delimiter, such as ';' (default: detected in input, a comma in output)")
 	j.option(c, sectionText, "csv_quote",
-		"`CHAR` around fields that need quotes, or none (default detected in input, \" in output)")
+		"`CHAR`: the CSV quote character, or none (default: detected in input, \" in output)")
 	j.option(c, sectionText, "csv_escape",
-		"`CHAR` before a quote inside a quoted field (default detected in input, the quote itself in output)")
-	j.option(c, sectionText, "csv_no_header", "read and write CSV files without a header: the first record is data")
+		"`CHAR`: the character that escapes a quote in CSV (default: detected in input; output doubles the quote)")
+	j.option(c, sectionText, "csv_no_header", "read and write CSV files without a header line")
 	j.option(c, sectionText, "csv_null",
-		"`TEXT` that means null in CSV; may be repeated, the first one is written (default the empty text)")
+		"`TEXT` that stands for null in CSV, such as NA; repeat the flag to accept several, and output uses the "+
+			"first (default: an empty field)")
 	j.option(c, sectionText, "csv_one_line",
-		"no CSV field contains a line break: large files are divided without reading them first")
-	j.option(c, sectionText, "csv_header", "the first line of CSV files is a header, even if it looks like data")
-	j.option(c, sectionText, "csv_skip_lines", "skip `N` lines before the header of CSV files (default detected)")
-	j.option(c, sectionText, "csv_comment", "`CHAR` at the beginning of comment lines in CSV files (default detected)")
-	j.option(c, sectionText, "csv_boolean", "`WORDS` that mean true and false in CSV input, such as yes/no")
+		"assume that no CSV field contains a line break, so that large files can be split without scanning them first")
+	j.option(c, sectionText, "csv_header",
+		"treat the first line of each CSV file as a header, even if it looks like data")
+	j.option(c, sectionText, "csv_skip_lines",
+		"skip the first `N` lines of each CSV file, before the header (default: detected)")
+	j.option(c, sectionText, "csv_comment", "skip CSV lines that begin with `CHAR`, such as '#' (default: detected)")
+	j.option(c, sectionText, "csv_boolean", "`WORDS`: the words for true and false in CSV input, such as yes/no")
 	j.option(c, sectionText, "csv_trim",
-		"`WHICH` spaces around the fields of CSV input are not part of them: leading, both or none (default detected)")
+		"`WHICH`: which spaces to trim from the fields of CSV input: leading, both or none (default: detected)")
 	j.option(c, sectionText, "csv_bom",
-		"write a byte order mark at the beginning of CSV files, so that Excel reads them as UTF-8")
-	j.option(c, sectionText, "encoding", "`NAME` of the encoding of text input, such as windows-1252 (default detected)")
-	j.option(c, sectionText, "decimal", "decimal separator `CHAR` of numbers in CSV input: , or . (default detected)")
+		"start CSV output with a byte order mark, so that Excel reads it as UTF-8")
+	j.option(c, sectionText, "encoding",
+		"read text files in the encoding `NAME`, such as windows-1252 (default: detected)")
+	j.option(c, sectionText, "decimal",
+		"`CHAR`: the decimal separator in CSV input, ',' or '.' (default: detected)")
 	j.option(c, sectionInput, "type",
-		"`COLUMN=TYPE` of a column of the input; may be repeated, other types of csv and ndjson are inferred; timestamp:ms reads numbers as milliseconds since 1970 (also :s, :us, :ns, :days), and union names the fields of an Avro union after its branches")
+		"`COLUMN=TYPE`: set the type of an input column, such as zip=string; ts=timestamp:ms reads numbers as "+
+			"milliseconds since 1970; repeatable")
 	j.option(c, sectionText, "json_rows",
-		"`FIELD` of the object in JSON input whose list has the rows, such as results; none reads the object as one row (default detected)")
-	j.option(c, sectionInput, "max_record_size", "`SIZE` of the longest record of text or Avro input (default 16MiB)")
+		"read the rows from the list in `FIELD` of a JSON object, as in {\"results\": [...]}; none reads the whole "+
+			"object as one row (default: detected)")
+	j.option(c, sectionInput, "max_record_size", "accept CSV, JSON and Avro records of up to `SIZE` (default 16MiB)")
 	j.option(c, sectionText, "date_format",
-		"`PATTERN` of dates in text, such as dd.MM.yyyy or %d.%m.%Y (default detected in input, ISO 8601 in output)")
+		"`PATTERN`: the format of dates in CSV and JSON, such as dd.MM.yyyy or %d.%m.%Y (default: detected in input, "+
+			"ISO 8601 in output)")
 	j.option(c, sectionText, "timestamp_format",
-		"`PATTERN` of timestamps in text (default detected in input, ISO 8601 in output)")
+		"`PATTERN`: the format of timestamps in CSV and JSON, such as 'dd.MM.yyyy HH:mm' (default: detected in "+
+			"input, ISO 8601 in output)")
 	j.option(c, sectionInput, "exclude",
-		"leave out input files and directories that match `PATTERN`, as in '*.txt' or archive; repeatable")
+		"skip input files and directories that match `PATTERN`, such as '*.txt' or archive; repeatable")
 	j.option(c, sectionInput, "input_format",
-		"`FORMAT` of the input: parquet, csv, ndjson, arrow or avro (default by the names of the files)",
+		"`FORMAT` of the input: parquet, csv, ndjson, arrow or avro (default: detected)",
 		valuesOf(model.InputFormats...)...)
 	j.option(c, sectionInput, "schema",
-		"take the columns of csv, ndjson or arrow input from `FILE` (.yaml, .sql or .parquet); without it they are inferred from a sample, which sluice plan shows")
+		"take the schema of CSV, JSON or Arrow input from `FILE` (.yaml, .sql or .parquet) instead of inferring it")
 	j.option(c, sectionInput, "on_bad_record",
-		"`HOW` to treat a text record that does not match the schema: fail (default), skip, null for the values that do not match, or rescue, which also keeps their text in the column _rescued", valuesOf(model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull, model.BadRecordRescue)...)
+		"`HOW`: what to do with a CSV or JSON record that does not fit the schema: fail (default) stops the job, "+
+			"unless Sluice can widen an inferred type; skip drops the record; null sets its bad values to null; "+
+			"rescue also saves their text in the column _rescued",
+		valuesOf(model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull, model.BadRecordRescue)...)
 }
 
 // bindExecution defines --execution, for verbs that run a job in this process.
 func (j *jobFlags) bindExecution(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "execution",
-		"`HOW` to run the job in this process: fused (rows stay in memory as far as they fit), staged (with map outputs on disk, as on a cluster) or auto (default), which is fused", valuesOf(executionAuto, model.ExecutionFused, model.ExecutionStaged)...)
+		"`HOW`: how to shuffle without a cluster: fused keeps rows in memory as far as they fit; staged writes all "+
+			"shuffle data to disk, as a cluster does, so a resumed job repeats less work; auto (default) means fused",
+		valuesOf(executionAuto, model.ExecutionFused, model.ExecutionStaged)...)
 	j.option(c, sectionHere, "metrics_file", metricsFileHelp)
 }
 
 // metricsFileHelp describes --metrics-file.
-const metricsFileHelp = "write metrics to `FILE` at the end of the job, also if it fails; node_exporter collects files whose names end in .prom"
+const metricsFileHelp = "write Prometheus metrics to `FILE` when the job ends, even if it fails; for node_exporter, " +
+	"end the name in .prom"
 
 // bindReceipt defines --receipt, and the flags of the history.
 func (j *jobFlags) bindReceipt(c *cobra.Command) {
-	j.option(c, sectionHere, "receipt",
-		"also write the receipt to `FILE` as JSON, even if the job fails; for a job in this process it lists every output file")
+	j.option(c, sectionHere, "receipt", receiptHelp)
 	j.flags.bindHistory(c, sectionHere, "the job")
 }
 
-const replaceWhereHelp = "with --mode overwrite: replace exactly the partitions for which `CONDITION` holds, also those that get no rows; a row of another partition fails the job"
+const replaceWhereHelp = "with --mode overwrite: replace only the partitions that match `CONDITION`, such as \"day = " +
+	"'2024-05-01'\". Matching partitions that get no new rows are deleted, and the job fails if a new row belongs to " +
+	"any other partition"
+
+// The help of flags that several commands define.
+const (
+	plainFilesHelp = "read a table's directory (Delta, Iceberg, Hudi and others) as plain files, ignoring its " +
+		"metadata; you also get deleted and outdated rows"
+	sortWithinHelp = "sort each partition by `COLUMNS`, such as 'ts desc, id'; as in Spark, nulls come first in " +
+		"ascending order and last in descending order"
+	partitionColumnsHelp = "store the --partition-by columns in the files as well as in the directory names; pandas " +
+		"and pyarrow then need partitioning=None. Not for Delta tables"
+	receiptHelp      = "save the job's final report (its receipt) to `FILE` as JSON, even if the job fails"
+	verifyOutputHelp = "`HOW`: how to check the new files before committing them: rows (default) compares row " +
+		"counts; content also reads the files back and compares a hash of all values"
+	hiveTypesHelp = "`COLUMN=TYPE`: set the type of a column that comes from directory names, such as month=string"
+)

@@ -20,14 +20,15 @@ func (a *app) newUI() *cobra.Command {
 	var o node.PageOptions
 	var cl clusterFlags
 	c := &cobra.Command{
-		Use: "ui DIR [flags]", Short: "Show a history of jobs in the browser", GroupID: groupOther, Args: exactArgs("DIR"),
-		Long: `Serves a page with the jobs of a history until SIGTERM or Ctrl-C, and prints its address. The page shows what each job did, and why it
-was slow. DIR is the directory or the URL that coordinators or commands got as --history. No cluster is needed, and nothing is
-changed.
+		Use: "ui DIR [flags]", Short: "Browse the history of your jobs in a web UI",
+		GroupID: groupOther, Args: exactArgs("DIR"),
+		Long: `Starts a web UI that shows what your past jobs did and where they spent their time. Open the address
+that it prints, and press Ctrl-C to stop it. DIR is the directory or URL that you gave your jobs or coordinators as
+--history.
 
-A coordinator serves the same page on its port of --http, with the running jobs and the state of the cluster.
+You need no cluster for this. To see running jobs too, open the same UI at a coordinator's --http address.
 
-Without a token and without TLS the page listens on loopback only, unless --insecure is given.`,
+Only this machine can connect, unless you choose another --http address and also use a token, TLS or --insecure.`,
 		Example: `  sluice ui history
   sluice ui s3://lake/history --http 0.0.0.0:7410 --token-file token \
       --http-host sluice.example.com`,
@@ -43,22 +44,25 @@ Without a token and without TLS the page listens on loopback only, unless --inse
 	f := c.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.HTTP, "http", defaultPageAddr,
-		"serve the page on `HOST:PORT`; without a host on loopback, with port 0 on any free port (default "+defaultPageAddr+")")
+		"serve the UI at `HOST:PORT`; port 0 picks a free port (default "+defaultPageAddr+")")
 	httpHostFlag(c, &o.Hosts)
 	f.StringVar(&cl.tokenFile, "token-file", "",
-		"show the page only to users with a token in `FILE`, which has one per line (the variable SLUICE_TOKEN contains the token itself)")
+		"require users to log in with one of the tokens in `FILE`, one per line (or set SLUICE_TOKEN to the token "+
+			"itself)")
 	f.StringVar(&cl.tls.CA, "tls-ca", "",
-		"serve HTTPS; without tokens, show the page only to browsers with a certificate that a CA in `FILE` issued")
-	f.StringVar(&cl.tls.Cert, "tls-cert", "", "`FILE` with the certificate of this server, such as that of a coordinator")
-	f.StringVar(&cl.tls.Key, "tls-key", "", "`FILE` with the private key of --tls-cert")
+		"serve HTTPS; if you use no tokens, browsers need a client certificate from a CA in `FILE`")
+	f.StringVar(&cl.tls.Cert, "tls-cert", "",
+		"`FILE` with this server's TLS certificate; a coordinator's certificate works too")
+	f.StringVar(&cl.tls.Key, "tls-key", "", "`FILE` with the private key for --tls-cert")
 	f.BoolVar(&cl.insecure, "insecure", false,
-		"listen on other interfaces than loopback without a token: everybody who can connect can read the history")
+		"accept connections from other machines without a token; anyone who can connect can then read the history")
 	return c
 }
 
 func httpHostFlag(c *cobra.Command, v *[]string) {
 	c.Flags().StringSliceVar(v, "http-host", nil,
-		"let browsers open the page under the host `NAME`, such as that of a proxy; may be repeated (IP addresses, localhost and the name of this machine always work)")
+		"allow browsers to reach the UI under the host name `NAME`, such as a proxy's; IP addresses, localhost and "+
+			"this machine's name always work; repeatable")
 }
 
 func (a *app) servePage(ctx context.Context, place string, o node.PageOptions, cl clusterFlags) (err error) {

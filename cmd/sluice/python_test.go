@@ -32,21 +32,21 @@ if TYPE_CHECKING:
 
 Names: TypeAlias = "str | Iterable[str]"
 Size: TypeAlias = "int | str"
-"""Bytes, or a text such as "128MB" or "512MiB"."""
+"""A number of bytes, or a string such as "128MB" or "512MiB"."""
 State: TypeAlias = "int | str | date"
-"""A snapshot, a version, a tag or a branch of a table, or a time, which is in UTC unless it has a zone."""
+"""A Delta version, an Iceberg snapshot id, tag or branch, or a time (in UTC unless it has a zone)."""
 Storage: TypeAlias = "Mapping[str, object]"
-"""Credentials, region and endpoint of an object store, with the keys of Polars and deltalake."""
+"""The credentials, region and endpoint of an object store, with the same keys as in Polars and deltalake."""
 
 
 class StoreOptions(TypedDict, total=False):
-    """The access to object stores, in place of that of the environment."""
+    """Settings for object stores, which are used instead of the ones in your environment."""
 
     storage_options: Storage | None
 
 
 class TLSOptions(StoreOptions, total=False):
-    """PEM files for a cluster that uses TLS: the CA, and the certificate and the key of this client."""
+    """The PEM files for connecting to a cluster with TLS: its CA, and your certificate and private key."""
 
     tls_ca: Path | None
     tls_cert: Path | None
@@ -79,9 +79,9 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		}
 	}
 	all := func(*pflag.Flag) bool { return true }
-	class("JobOptions", "repartition", "The options of a job that reads files.",
+	class("JobOptions", "repartition", "The options of `repartition`, `plan` and `run`.",
 		func(f *pflag.Flag) bool { return f.Name != "every" }) // a call returns one receipt
-	class("LayoutOptions", "repartition", "The layout of an output: where rows go, and what the files are like.",
+	class("LayoutOptions", "repartition", "The options of `write_dataset` and `Writer`.",
 		func(f *pflag.Flag) bool {
 			return f.Name != "mode" && f.Name != "partition-by" && f.Name != "every" &&
 				f.Name != "expire-snapshots" && f.Name != "clean-log" &&
@@ -89,7 +89,7 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 				(f.Annotations[sectionKey][0] != sectionInput || slices.Contains(ofRows, keyOf(f.Name)))
 		})
 	class("ConvertOptions", "convert", "The options of `convert`.", all)
-	class("QueryKeys", "query", "The options of a query that are keys of a job file, too.", all)
+	class("QueryKeys", "query", "The options of `query` that a job file also accepts.", all)
 	class("CompactOptions", "compact", "The options of `compact`.", all)
 	class("DeleteOptions", "delete", "The options of `delete`.",
 		func(f *pflag.Flag) bool { return f.Name != "where" && f.Name != "matching" })

@@ -26,36 +26,40 @@ type queryFlags struct {
 func (q *queryFlags) bind(c *cobra.Command) {
 	f := c.Flags()
 	f.SortFlags = false
-	f.StringArrayVar(&q.inputs, "input", nil, "read the dataset `NAME=PATH`, and make it the table NAME; may be repeated")
-	q.option(c, sectionMain, "out", "write the result to `DIR`; - and the default are standard output")
+	f.StringArrayVar(&q.inputs, "input", nil,
+		"`NAME=PATH`: make a file or dataset available as the table NAME, such as orders=lake/orders; repeatable")
+	q.option(c, sectionMain, "out", "save the result in `DIR`; - prints all rows (default: print the result)")
 	q.bindOutTable(c)
 	q.bindSingleFile(c)
-	q.option(c, sectionMain, "partition_by", "make a directory name=value for each value of `COLUMNS` of the result")
-	q.option(c, sectionMain, "sort_within", "sort the rows of each partition by `COLUMNS`: ascending with nulls first, or as 'ts desc' descending with nulls last")
-	q.option(c, sectionMain, "write_partition_columns",
-		"keep the columns of --partition-by in the files, too: for readers of single files; pandas and pyarrow then need partitioning=None. Delta refuses it, and Iceberg always keeps them")
+	q.option(c, sectionMain, "partition_by",
+		"write a Hive-style directory (column=value) for each value of `COLUMNS` in the result")
+	q.option(c, sectionMain, "sort_within", sortWithinHelp)
+	q.option(c, sectionMain, "write_partition_columns", partitionColumnsHelp)
 	q.option(c, sectionMain, "mode",
-		"`MODE` for an output that is not empty: error (default), append, overwrite, overwrite_partitions or ignore",
+		"`MODE`: what to do if the output already has data: error (default), append, overwrite (replace all old "+
+			"data), overwrite_partitions (replace every partition that gets a new row) or ignore (do nothing)",
 		valuesOf(model.ModeError, model.ModeAppend, model.ModeOverwrite, model.ModeOverwritePartitions, model.ModeIgnore)...)
 	q.option(c, sectionAdvanced, "replace_where", replaceWhereHelp)
 	q.option(c, sectionAdvanced, "by",
-		"divide the tables by `COLUMNS`, which the query compares or groups by (default found in the query)")
-	q.option(c, sectionAdvanced, "n", "run the query in `N` tasks (default by the size of the tables)")
-	f.StringSliceVar(&q.whole, "whole", nil, "send the small `TABLES` to every task")
+		"split the input among tasks by `COLUMNS`, which must be keys that the query joins or groups by; with "+
+			"--exec, rows with the same value go to the same task (default: chosen from the query)")
+	q.option(c, sectionAdvanced, "n", "run the query in `N` tasks (default: depends on the size of the input)")
+	f.StringSliceVar(&q.whole, "whole", nil, "broadcast these small `TABLES` to every task instead of splitting them")
 	f.StringVar(&q.command, "exec", "",
-		"run `COMMAND` in place of a query: it reads and writes Arrow streams (docs/guides/queries.md)")
+		"run the shell `COMMAND` in each task instead of SQL; it reads and writes Arrow IPC streams on stdin and "+
+			"stdout")
 	f.StringSliceVar(&q.columns, "columns", nil,
-		"`COLUMNS` of the result of --exec with their types, such as 'id bigint, score double'")
+		"the `COLUMNS` that the --exec command returns, such as 'id bigint, score double'")
 	section(f, sectionAdvanced, "whole", "exec", "columns")
 	q.option(c, sectionInput, "merge_schema", "accept input files with different schemas")
-	q.option(c, sectionInput, "hive_types", "`COLUMN=TYPE` for columns that come from directory names")
+	q.option(c, sectionInput, "hive_types", hiveTypesHelp)
 	q.bindFileNameColumn(c)
 	q.bindTables(c)
-	q.option(c, sectionInput, "plain_files",
-		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
+	q.option(c, sectionInput, "plain_files", plainFilesHelp)
 	q.bindFiles(c)
 	q.bindFormats(c)
-	f.Lookup("format").Usage = "`FORMAT` of the result: csv (default for standard output; a terminal shows a table), parquet (default for --out), ndjson, json-array or arrow, which is a stream in a pipe"
+	f.Lookup("format").Usage = "`FORMAT` of the result: csv, parquet, ndjson, json-array or arrow (default: parquet " +
+		"with --out DIR, csv in a pipe, and a table in a terminal)"
 	q.flags.bind(f)
 	q.bindShare(c)
 	q.bindExecution(c)
@@ -130,24 +134,27 @@ func commentsFirst(args []string) []string {
 	return out
 }
 
-const queryText = `The query is one SELECT statement for DuckDB, which must be installed (--duckdb). Its answer is that of DuckDB on the whole
-data, or the query is refused with the reason. Tables that fit into memory are read by one DuckDB process. Larger ones are divided by
-a key that Sluice finds in the query: the columns that it groups by, or joins on. Then each task reads the rows of some keys.`
+const queryText = `The query is a single SELECT statement in DuckDB's SQL, and DuckDB must be installed. If the data
+does not fit in memory, Sluice splits it by the query's join or GROUP BY keys, and runs DuckDB on each part. You get
+the same answer as from DuckDB on the whole data.
+
+Manual: docs/guides/queries.md`
 
 func (a *app) newQuery() *cobra.Command {
 	var q queryFlags
 	var cl clusterFlags
 	var progress string
 	c := &cobra.Command{
-		Use: "query SQL --input NAME=PATH... [--out DIR] [flags]", Short: "Print or write the result of a query",
+		Use: "query SQL --input NAME=PATH... [--out DIR] [flags]", Short: "Run a SQL query, and print or save the " +
+			"result",
 		GroupID: groupJobs, Args: cobra.ArbitraryArgs,
-		Long: `Runs a query on datasets, and prints its rows: the first 40 as a table in a terminal, all as CSV with a header in a pipe, or in the
-format of --format. --out - prints all rows in a terminal, too. Nothing is printed if the query fails. With --out DIR it publishes the result as files of the target size, when all of them are complete. SQL can be -, for
-standard input.
+		Long: `Runs a SQL query on your files and tables, on this machine or, with --coordinator, on a cluster. Name
+each table with --input. Pass - as SQL to read the query from standard input.
 
-` + queryText + `
+A terminal shows the first 40 rows of the result, or all of them with --out -. A pipe gets all rows as CSV, or in
+another --format. With --out DIR, the result is saved as a dataset. If the query fails, no rows are printed or saved.
 
-The query runs in this process, or on a cluster with --coordinator.`,
+` + queryText,
 		Example: `  sluice query 'select city, count(*) as orders from orders group by city' \
       --input orders=lake/orders
   sluice query 'select e.*, d.model from events e join devices d
@@ -174,7 +181,8 @@ The query runs in this process, or on a cluster with --coordinator.`,
 		},
 	}
 	q.bind(c)
-	cl.bind(c, "", "run the query on the cluster of the coordinator at `HOST:PORT`, and wait (SLUICE_COORDINATOR)")
+	cl.bind(c, "",
+		"run the query on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env SLUICE_COORDINATOR)")
 	q.bindDryRun(c)
 	q.bindRun(a, c, &progress)
 	return c
@@ -183,10 +191,10 @@ The query runs in this process, or on a cluster with --coordinator.`,
 func (a *app) newPlanQuery() *cobra.Command {
 	var q queryFlags
 	c := &cobra.Command{
-		Use: "query SQL --input NAME=PATH... [flags]", Short: "Show the stages of a query, and run nothing",
+		Use: "query SQL --input NAME=PATH... [flags]", Short: "Explain how a query would run, without running it",
 		Args: cobra.ArbitraryArgs,
-		Long: `Shows how ` + "`sluice query`" + ` would run a query: the stages with the tables that they read, the keys by which rows are divided, and
-the reasons.
+		Long: `Explains how ` + "`sluice query`" + ` would run a query, without running it: its stages, the tables
+that each stage reads, and the keys by which Sluice splits the rows.
 
 ` + queryText,
 		Example: `  sluice plan query 'select city, count(*) from orders group by city' \

@@ -18,13 +18,14 @@ func (a *app) newRead() *cobra.Command {
 	var flags jobFlags
 	var limit int64
 	c := &cobra.Command{
-		Use: "read PATH... [flags]", Short: "Write the rows of a dataset to standard output", GroupID: groupJobs,
+		Use: "read PATH... [flags]", Short: "Stream a dataset to another program in the Arrow " +
+			"format", GroupID: groupJobs,
 		Args: cobra.MinimumNArgs(1),
-		Long: `Writes the rows of a dataset to standard output as an Arrow IPC stream, for programs: sluice.read of the Python package does it.
-Columns of directory names such as day=2024-05-01 have the types with which Sluice wrote them. Datasets of other programs, and of earlier
-versions, have types like in DuckDB: BIGINT, DATE or text. A column that a file lacks is null there.
+		Long: `Streams the rows of a dataset to standard output in the Arrow IPC format, for another program to read.
+To look at rows yourself, use ` + "`sluice head`" + `.
 
-To look at rows, use sluice head.`,
+Directories such as day=2024-05-01 become columns. They have the types that Sluice wrote them with; in datasets from
+other programs, Sluice infers BIGINT, DATE or text. If a file lacks a column, its rows get nulls there.`,
 		Example: "  sluice read mart --select day,amount | python report.py",
 		RunE: func(c *cobra.Command, args []string) error {
 			if a.screen != nil {
@@ -51,12 +52,9 @@ To look at rows, use sluice head.`,
 func (j *jobFlags) bindReading(c *cobra.Command) {
 	c.Flags().SortFlags = false
 	j.bindInput(c)
-	c.Flags().Lookup("hive-types").Usage = "`COLUMN=TYPE` for columns that come from directory names (default as they were written): string, int, bigint, float, double, boolean, date, timestamp or decimal(p,s)"
-	j.option(c, sectionInput, "plain_files",
-		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
+	j.option(c, sectionInput, "plain_files", plainFilesHelp)
 	j.bindInputFormats(c)
-	j.option(c, sectionProcess, "memory_limit",
-		"use at most `SIZE` of memory (default three quarters of the limit of the container, or half of the memory of the machine)")
+	j.option(c, sectionProcess, "memory_limit", memoryLimitHelp)
 }
 
 // readingJob returns the checked options of such a command.

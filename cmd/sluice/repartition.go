@@ -19,19 +19,17 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-const partitionersHelp = `Flags that select the partition of a row:
-  --partition-by P         by value: one directory for each value of P
-  --by C -n N              hash: exactly N partitions by Spark's hash of C
-  --by C                   hash: partitions of about the target file size
-  --range-by C [-n N]      range: each partition has a range of C
-  --cluster-by A,B [-n N]  range along a curve: near values of A and B together
-  -n N                     round robin: N partitions of equal size
-  --no-shuffle             none: every map task writes its own files
+const partitionersHelp = `Choose how to partition the rows:
+  --partition-by COL       one directory for each value, as in Hive
+  --by COL -n N            N hash partitions, as in Spark
+  --by COL                 hash partitions of about the target file size
+  --range-by COL [-n N]    a range of values in each partition
+  --cluster-by A,B [-n N]  similar values of A and B together, like Z-order
+  -n N                     N partitions of equal size (round robin)
+  --no-shuffle             no shuffle: each task writes its own files
 
-Without these flags all rows are one partition, in the order of the input, and an append takes the partition columns from DIR.
-
---partition-by can be combined with one of the others. Each pair of a number and a value is a partition then; ` + "`sluice plan`" + `
-shows how many files that makes.`
+You can combine --partition-by with one of the others, which then splits each directory. Without any of these flags,
+the rows keep their order, and an append follows the existing partitions of DIR.`
 
 func (a *app) newRepartition() *cobra.Command {
 	var j jobFlags
@@ -39,22 +37,23 @@ func (a *app) newRepartition() *cobra.Command {
 	var rows arrival
 	var progress string
 	c := &cobra.Command{
-		Use: "repartition INPUT... --out DIR [flags]", Short: "Re-partition a dataset", GroupID: groupJobs,
+		Use: "repartition INPUT... --out DIR [flags]", Short: "Partition and sort data, or add it to a dataset or a " +
+			"table", GroupID: groupJobs,
 		Args: cobra.ArbitraryArgs,
-		Long: `Reads a dataset, moves every row to its partition, and publishes files of the target size. No file is published before all are
-complete.
+		Long: `Reads your files, groups their rows into partitions, and writes them to DIR as files of the target
+size. The new files appear only after all of them are written.
 
-INPUT is a directory, a glob, a file, or the URL of one in an object store: s3://, gs://, az:// or abfss://. DIR is a directory or
-such a URL. Either can be a Delta table; an Iceberg table is table:db.events, or --out-table db.events, with --catalog.
+INPUT is a file, a directory, a quoted glob, a Delta table or a URL (s3://, gs://, az://, abfss://). DIR is a
+directory, a Delta table or such a URL. For Iceberg, pass --catalog, and read table:db.events or write --out-table
+db.events.
 
-INPUT - is standard input: an Arrow IPC stream, Avro, CSV or NDJSON. A pipe does not report whether the program that writes to it succeeded:
-if the program fails, the rows that it has written are published like a complete input. With --input-command sluice starts the
-program, and publishes nothing unless it succeeds.
+Pass - as INPUT to read CSV, NDJSON, Avro or an Arrow stream from a pipe. If the program that feeds the pipe crashes,
+Sluice cannot tell, and commits the rows that it got. Use --input-command to avoid that.
 
-The job runs in this process, or on a cluster with --coordinator. On a cluster, paths must be absolute and the same on all
-machines. Rows from standard input or of a command are then stored next to DIR, and removed after the job.
+The job runs on this machine, or with --coordinator on a cluster, where paths must be absolute and the same on every
+machine.
 
-` + partitionersHelp,
+` + partitionersHelp + "\n\nManual: docs/guides/layouts.md and docs/guides/append-and-replace.md",
 		Example: `  sluice repartition landing --partition-by type --out mart
   sluice repartition landing --out mart --partition-by \
       "year(ts) as year, month(ts) as month, day(ts) as day"
@@ -80,7 +79,8 @@ machines. Rows from standard input or of a command are then stored next to DIR, 
 	rows.bindCommand(c)
 	rows.bindConfirm(c)
 	j.flags.bind(c.Flags())
-	cl.bind(c, "", "run the job on the cluster of the coordinator at `HOST:PORT`, and wait (SLUICE_COORDINATOR)")
+	cl.bind(c, "",
+		"run the job on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env SLUICE_COORDINATOR)")
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)
@@ -92,9 +92,14 @@ func (a *app) newRun() *cobra.Command {
 	var rows arrival
 	var progress string
 	c := &cobra.Command{
-		Use: "run -f FILE [flags]", Short: "Run a job file in this process", GroupID: groupJobs, Args: noInputs("run"),
-		Long: `Runs the job of a YAML file in this process. The keys of the file are the flags below in snake_case, and ` + "`input`" + ` for the
-list of inputs. ` + "`sluice submit`" + ` runs the same file on a cluster. Relative paths are relative to the current directory.`,
+		Use: "run -f FILE [flags]", Short: "Run a job from a YAML file on this machine",
+		GroupID: groupJobs, Args: noInputs("run"),
+		Long: `Runs a job that you have described in a YAML file. The file lists the inputs under "input". Its other
+keys are the flags below with underscores, such as partition_by. Relative paths start at the current directory.
+
+To run the same file on a cluster, use ` + "`sluice submit`" + `.
+
+Manual: docs/reference/jobs.md`,
 		Example: `  sluice run -f job.yaml
   sluice run -f job.yaml --mode overwrite --receipt receipt.json`,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -41,21 +41,22 @@ func zeroIsDefault(key string) bool { return key == "threads" || key == "memory_
 
 // bind defines the flags.
 func (r *resources) bind(f *pflag.FlagSet) {
-	f.Var(&r.MemoryLimit, "memory-limit",
-		"use at most `SIZE` of memory (default three quarters of the limit of the container, or half of the memory of the machine)")
+	f.Var(&r.MemoryLimit, "memory-limit", memoryLimitHelp)
 	f.StringArrayVar(&r.TempDir, "temp-dir", nil,
-		"write temporary files to `DIR`; may be repeated to use several disks (default "+defaultTemp+")")
+		"spill temporary data to `DIR`; repeat the flag to use several disks (default "+defaultTemp+")")
 	f.StringVar(&r.TempReserve, "temp-reserve", "",
-		"always leave `SIZE`, or a share such as 20%, of the disk of each --temp-dir free (default: start no task in its last twentieth, at most 1GiB)")
+		"keep `SIZE`, or a share such as 20%, free on the disk of each --temp-dir (default: start no task in the "+
+			"last 5% or 1GiB, whichever is smaller)")
 	f.IntVar(&r.Threads, "threads", 0,
-		"use `N` threads (default, and 0: one per CPU, up to the CPU limit of the container)")
-	f.IntVar(&r.Slots, "slots", 0, "run `N` map tasks at a time, which share the threads (default 1; on an executor, 1 of each job)")
+		"use `N` threads (default: one per CPU, within a container's CPU limit)")
+	f.IntVar(&r.Slots, "slots", 0,
+		"run `N` map tasks at once, which share the threads (default 1; on an executor, 1 per job)")
 	duckDBFlag(f, &r.DuckDB)
 	section(f, sectionProcess, resourceFlags...)
 }
 
 func duckDBFlag(f *pflag.FlagSet, path *string) {
-	f.StringVar(path, "duckdb", "", "run queries with the DuckDB program at `PATH` (default duckdb in PATH)")
+	f.StringVar(path, "duckdb", "", "run queries with the DuckDB executable at `PATH` (default: duckdb on your $PATH)")
 }
 
 // defaultTemp is the usual value of process.DefaultTempDir, for the help text.
@@ -134,3 +135,6 @@ func tempDirs(dirs []string) ([]string, error) {
 	}
 	return out, nil
 }
+
+const memoryLimitHelp = "use at most `SIZE` of memory, such as 4GiB (default: half of the machine's memory, or three " +
+	"quarters of a container's limit)"

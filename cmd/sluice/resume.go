@@ -21,16 +21,13 @@ func (a *app) newResume() *cobra.Command {
 	var progress string
 	c := &cobra.Command{
 		Use: "resume ID [flags]", Short: "Continue a job that was interrupted", GroupID: groupJobs, Args: exactArgs("ID"),
-		Long: `Continues a job that ran in one process and was stopped by Ctrl-C, or whose process died. Finished map outputs and finished files
-are used again.
+		Long: `Continues a job that crashed or that you stopped with Ctrl-C. To find its ID, run
+` + "`sluice gc DIR --dry-run`" + ` on its output. Jobs on a cluster continue by themselves.
 
-A fused job, which is the default, reads its input again and keeps the output files that were full. If it sorts rows or writes to an
-object store, it starts from the beginning. A job with --execution staged repeats less.
+Sluice keeps the output files that were complete, and reads the input again for the rest. A job that sorts or writes
+to an object store starts over, unless you ran it with --execution staged.
 
---temp-dir must be that of the job. The inputs and the job file must be unchanged, and no other job may have written to the output
-since.
-
-A job on a cluster continues without this command.`,
+Pass the same --temp-dir as before. The input, the job file and the output must not have changed since.`,
 		Example: "  sluice resume 20260102-150405-1a2b3c4d",
 		RunE: func(c *cobra.Command, args []string) error {
 			id := model.JobID(args[0])
@@ -51,7 +48,7 @@ A job on a cluster continues without this command.`,
 		},
 	}
 	r.bind(c.Flags())
-	c.Flags().StringVar(&j.flags.Receipt, "receipt", "", "also write the receipt to `FILE` as JSON, even if the job fails")
+	c.Flags().StringVar(&j.flags.Receipt, "receipt", "", receiptHelp)
 	c.Flags().StringVar(&j.flags.MetricsFile, "metrics-file", "", metricsFileHelp)
 	section(c.Flags(), sectionHere, "receipt", "metrics-file")
 	j.flags.bindHistory(c, sectionHere, "the job")

@@ -21,16 +21,19 @@ import (
 // bindSchedule defines the flags that make a job a schedule.
 func (j *jobFlags) bindSchedule(c *cobra.Command) {
 	j.option(c, sectionMain, "every",
-		"with --new: look for new files at intervals of `TIME`, such as 5m, until a signal arrives; on a cluster the job becomes a schedule, which runs until it is cancelled")
+		"with --new: keep running, and load new files every `TIME`, such as 5m; on a cluster, this creates a "+
+			"schedule that runs until you cancel it")
 	j.option(c, sectionMain, "compact",
-		"with --new: afterwards merge the small files of partitions that got no file for an hour, as sluice compact does")
+		"with --new: after loading, merge the small files in partitions that have received no new file for an hour")
 	j.option(c, sectionAdvanced, "compact_after",
-		"with --compact: merge the files of partitions that got no file for `TIME` (default "+model.DefaultCompactAfter+")")
+		"with --compact: merge a partition's files once it has received no new file for `TIME` "+
+			"(default "+model.DefaultCompactAfter+")")
 	j.option(c, sectionAdvanced, "compact_busy",
-		"with --compact: also merge neighbours of similar size in partitions that keep getting files, from 50 small files on, as sluice keep does")
+		"with --compact: also compact partitions that are still receiving files, once they have 50 small ones")
 	j.bindExpiry(c, sectionAdvanced, "with --compact:")
 	j.option(c, sectionAdvanced, "unify",
-		"with --compact: also write the files again that lack a column or a field of the dataset, or that Spark misreads")
+		"with --compact: also rewrite files that lack some of the dataset's columns, and files from older versions "+
+			"of Sluice that Spark misreads")
 }
 
 // scheduleHere runs the jobs of a schedule in this process. With --every it ends at a signal, and that is no error.

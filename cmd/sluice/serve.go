@@ -31,17 +31,18 @@ func (a *app) newCoordinator() *cobra.Command {
 	var h historyOptions
 	var cl clusterFlags
 	c := &cobra.Command{
-		Use: "coordinator [flags]", Short: "Run a coordinator, which plans and publishes jobs", GroupID: groupServe,
+		Use: "coordinator [flags]", Short: "Run a coordinator, the head node of a cluster", GroupID: groupServe,
 		Args: noArgs,
-		Long: `Runs a coordinator until SIGTERM or Ctrl-C. It stores its jobs in a journal: a coordinator that is restarted with the same --data-dir
-continues them.
+		Long: `Runs a coordinator, the head node of a cluster. It accepts jobs, plans them and hands their tasks to
+executors. It saves its state in --data-dir, so jobs continue after a restart.
 
-With --servers 3 (or 5) three (or five) coordinators replicate the journal. One of them leads. If it fails another one continues its
-jobs, as long as more than half of the coordinators run. Start each with --join and the address of another; the cluster starts
-when all have found each other.
+For high availability, start three or five coordinators with --servers and --join. The cluster starts when all of them
+have found each other, and keeps working while a majority is running.
 
-Clients and executors must send the token. Without a token and without --tls-ca the coordinator listens on loopback only, unless
---insecure is given. Without TLS the token does not protect against others who can read the network traffic.`,
+Other machines can connect only if you set --listen and also use a token, TLS or --insecure. Without TLS, anyone who
+sees your network traffic can read the token. Use --allow to limit which files jobs can read and overwrite.
+
+Manual: docs/operate/clusters.md`,
 		Example: `  sluice coordinator
   sluice coordinator --listen 0.0.0.0:7400 --token-file token \
       --data-dir /var/lib/sluice --allow /lake
@@ -59,24 +60,28 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	f := c.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.Listen, "listen", defaultAddr,
-		"listen on `HOST:PORT`; without a host on loopback (default "+defaultAddr+")")
+		"listen on `HOST:PORT`; if you omit the host, only this machine can connect (default "+defaultAddr+")")
 	f.StringVar(&o.DataDir, "data-dir", node.DefaultDataDir(),
-		"write the journal to `DIR` (default "+filepath.Join(defaultTemp, "coordinator")+")")
-	f.IntVar(&o.Servers, "servers", 1, "run a cluster of `N` coordinators: 1, 3 or 5 (default 1)")
+		"save the state of the jobs (the journal) in `DIR` (default "+filepath.Join(defaultTemp, "coordinator")+")")
+	f.IntVar(&o.Servers, "servers", 1, "`N`: the number of coordinators in the cluster: 1 (default), 3 or 5")
 	f.StringSliceVar(&o.Join, "join", nil,
-		"`HOST:PORT` of other coordinators, separated by commas; one that runs is enough")
+		"`HOST:PORT` of the other coordinators, separated by commas; one reachable address is enough")
 	f.StringVar(&o.Advertise, "advertise", "",
-		"`HOST` name under which other processes reach this coordinator (default the host of --listen, or the host name if it listens on all interfaces)")
+		"`HOST` that other processes use to reach this coordinator (default: the host in --listen, or this machine's "+
+			"name if that is 0.0.0.0)")
 	gossipPortFlag(c, &o.GossipPort)
-	httpFlag(c, &o.HTTP, "the page (/), health checks")
+	httpFlag(c, &o.HTTP, "the web UI (/), health checks")
 	httpHostFlag(c, &o.HTTPHosts)
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
-		"fail a job after `TIME` without any executor in the cluster, without a byte of the map outputs that it waits for, or without an answer from its input or output (default 1m0s)")
+		"fail a job that has been stuck for `TIME` because the cluster has no executor, shuffle data does not "+
+			"arrive, or the storage does not respond (default 1m0s)")
 	f.Var((*model.Size)(&o.Memory), "memory-limit",
-		"this process has `SIZE` of memory; jobs wait for their plan while other plans use three eighths of it, and fail if they do not fit into the quarter that running jobs share (default the limit of the container; without one, 512MiB for plans and half of the machine for running jobs)")
+		"`SIZE`: the coordinator's memory. Running jobs share a quarter of it, and a job that does not fit fails "+
+			"(default: the container's limit, or half of the machine's memory)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
-		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved, and the catalog with this URI; may be repeated (default all paths but the secrets of the cluster, and no URI)")
-	h.bindHistory(c, "", "each job that ends")
+		"let jobs access only paths and URLs below `PREFIX`, such as /lake or s3://lake, or the catalog with this "+
+			"URI; repeatable (default: any path except the cluster's secrets, and no catalog URI)")
+	h.bindHistory(c, "", "each finished job")
 	duckDBFlag(f, &o.DuckDB)
 	cl.bindAccess(c)
 	cl.bindProcess(c)
@@ -85,12 +90,14 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 
 func gossipPortFlag(c *cobra.Command, v *int) {
 	c.Flags().IntVar(v, "gossip-port", 0,
-		"use `PORT` for gossip between the processes of a cluster, TCP and UDP (default any free port)")
+		"`PORT`: the TCP and UDP port for gossip, the liveness checks between the processes of a cluster (default: "+
+			"any free port)")
 }
 
 func httpFlag(c *cobra.Command, v *string, what string) {
 	c.Flags().StringVar(v, "http", "",
-		"serve "+what+" (/livez, /readyz) and metrics (/metrics) on `HOST:PORT`; without a host on loopback (default none)")
+		"serve "+what+" (/livez, /readyz) and metrics (/metrics) at `HOST:PORT`; if you omit the host, only this "+
+			"machine can connect")
 }
 
 func checkGossipPort(port int) error {
@@ -159,16 +166,17 @@ func (a *app) newExecutor() *cobra.Command {
 	var r resources
 	var cl clusterFlags
 	c := &cobra.Command{
-		Use: "executor --coordinator HOST:PORT [flags]", Short: "Run an executor, which runs the tasks of jobs",
+		Use: "executor --coordinator HOST:PORT [flags]", Short: "Run an executor, a worker of a cluster",
 		GroupID: groupServe, Args: noArgs,
-		Long: `Runs an executor until SIGTERM or Ctrl-C. It registers with the leading coordinator, runs tasks, and serves the map outputs of its
-tasks to the other executors. It waits for a coordinator that is not running yet, and connects again after a restart or a change of
-the leader.
+		Long: `Runs an executor, a worker of a cluster. It runs tasks for the coordinator, and serves their shuffle
+data to other executors. If the coordinator is down, the executor waits and reconnects.
 
-On SIGTERM it accepts no more tasks, returns those that it cannot finish in time, and copies the map outputs that running jobs need
-to other executors. It exits when this is done, or after --leave-timeout. After a second SIGTERM it exits at once.
+To drain an executor, send it SIGTERM. It takes no new tasks, copies its shuffle data to the other executors, and
+exits within --leave-timeout. A second SIGTERM stops it at once.
 
-An executor uses the finished map outputs that an executor whose process died left in the same --temp-dir.`,
+If an executor crashes, restart it with the same --temp-dir, so that it can reuse its shuffle data.
+
+Manual: docs/operate/clusters.md`,
 		Example: `  sluice executor --coordinator 127.0.0.1:7400
   sluice executor --coordinator coordinator:7400 --token-file token \
       --listen 0.0.0.0:7400 --advertise "$(hostname)"`,
@@ -177,26 +185,31 @@ An executor uses the finished map outputs that an executor whose process died le
 	f := c.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.Listen, "listen", ":0",
-		"listen on `HOST:PORT`; without a host on loopback, with port 0 on any free port (default 127.0.0.1:0)")
+		"listen on `HOST:PORT`; if you omit the host, only this machine can connect, and port 0 picks a free port "+
+			"(default 127.0.0.1:0)")
 	f.StringVar(&o.Advertise, "advertise", "",
-		"`HOST` name or address under which other executors reach this one (default the address that it listens on)")
+		"`HOST` that other executors use to reach this one (default: the address that it listens on)")
 	gossipPortFlag(c, &o.GossipPort)
 	httpFlag(c, &o.HTTP, "health checks")
-	f.StringVar(&o.ID, "id", "", "`NAME` of this executor, unique in the cluster (default made from the host name)")
+	f.StringVar(&o.ID, "id", "", "unique `NAME` of this executor (default: derived from the host name)")
 	f.StringVar(&o.Node, "node", "",
-		"`NAME` of the machine; copies of a map output are stored on different machines (SLUICE_NODE; default detected; in Kubernetes the name of the node)")
-	f.DurationVar(&o.LeaveTimeout, "leave-timeout", defaultLeaveTimeout, "exit at most `TIME` after SIGTERM (default 8s)")
+		"`NAME` of the physical machine, so that --replicas puts its copies on different machines (default: "+
+			"detected; env SLUICE_NODE)")
+	f.DurationVar(&o.LeaveTimeout, "leave-timeout", defaultLeaveTimeout,
+		"after SIGTERM, take at most `TIME` to hand over work and exit (default 8s)")
 	f.Var((*model.Size)(&o.TempLimit), "temp-limit",
-		"use at most `SIZE` of each --temp-dir (default the free space of its disk, less --temp-reserve)")
+		"store at most `SIZE` in each --temp-dir (default: the free disk space minus --temp-reserve)")
 	f.DurationVar(&o.KeepScratch, "keep-scratch", scratch.DefaultKeep,
-		"remove temporary files of executors that died after `TIME`, unless a coordinator reports earlier that no job needs them (default 24h)")
+		"keep the temporary files of crashed executors for up to `TIME`, in case a job still needs them (default 24h)")
 	f.BoolVar(&o.RemoteBlocks, "remote-blocks", false,
-		"fetch map outputs over the network even from executors of the same host, and not from their files")
+		"always fetch shuffle data over the network, instead of reading the files of executors on the same machine "+
+			"directly")
 	f.BoolVar(&o.AllowExec, "allow-exec", false,
-		"let jobs run commands (sluice query --exec) on this machine, as the user of this process: with it, everybody who can submit a job can run any program here")
+		"let jobs run commands (sluice query --exec) on this machine; anyone who can submit a job can then run any "+
+			"program as this process's user")
 	r.bind(f)
 	section(f, sectionProcess, "leave-timeout", "temp-limit", "keep-scratch", "remote-blocks", "allow-exec")
-	cl.bind(c, "", "`HOST:PORT` of a coordinator, or of several, separated by commas (SLUICE_COORDINATOR)")
+	cl.bind(c, "", "`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR)")
 	cl.bindProcess(c)
 	return c
 }
@@ -237,8 +250,9 @@ func (a *app) newHealth() *cobra.Command {
 	c := &cobra.Command{
 		Use: "health [HOST:PORT] [flags]", Short: "Check whether a coordinator or an executor is ready",
 		GroupID: groupCluster,
-		Long: "Asks a coordinator or an executor whether it is ready. The exit code is 0 if it is, else 1. HOST:PORT is " +
-			defaultAddr + " by default.",
+		Long: "Checks whether the coordinator or executor at HOST:PORT is ready, and exits with 0 if it is, or 1 if " +
+			"not. The default address is " +
+			defaultAddr + ".",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil

@@ -14,103 +14,104 @@ type flagSummary struct{ name, text string }
 var (
 	jobSummaries = []flagSummary{
 		{"out", "write the output to DIR"},
-		{"partition-by", "make a directory for each value; also day(TS), or 'year(TS) as year, month(TS) as month'"},
-		{"by", "partition by Spark's hash of COLUMNS"},
-		{"range-by", "partition by ranges of COLUMNS"},
-		{"n", "make exactly N partitions"},
+		{"partition-by", "write a directory for each value of COLUMNS, or of day(ts), month(ts) or year(ts)"},
+		{"by", "hash-partition by COLUMNS, as Spark does"},
+		{"range-by", "range-partition by COLUMNS"},
+		{"n", "split the rows into N partitions"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
-		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
+		{"select", "keep or rename COLUMNS, such as 'id, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"merge-schema", "accept input files with different schemas"},
-		{"type", "set the type of a column of the input"},
-		{"new", "append the rows of files that were not read yet"},
-		{"mode", "if DIR has files: error (default), append, upsert, overwrite, overwrite_partitions or ignore"},
+		{"type", "set a column's type, such as zip=string"},
+		{"new", "append only the files not loaded before"},
+		{"mode", "if DIR has data: error (default), append, upsert, overwrite, overwrite_partitions or ignore"},
 		formatSummary, fileSizeSummary, compressionSummary,
 	}
 	machineSummaries = []flagSummary{
 		{"memory-limit", "use at most SIZE of memory"},
-		{"temp-dir", "write temporary files to DIR"},
+		{"temp-dir", "spill temporary data to DIR"},
 		{"threads", "use N threads (default one per CPU)"},
 	}
 	querySummaries = []flagSummary{
 		{"input", "read the dataset at PATH as the table NAME"},
 		{"out", "write the result to DIR"},
-		{"partition-by", "make a directory for each value of COLUMNS"},
+		{"partition-by", "write a directory for each value of COLUMNS"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
 		{"merge-schema", "accept input files with different schemas"},
-		{"type", "set the type of a column of the input"},
-		{"by", "divide the tables among tasks by COLUMNS"},
-		{"whole", "pass all rows of this table to every task"},
+		{"type", "set a column's type, such as zip=string"},
+		{"by", "split the input among tasks by COLUMNS"},
+		{"whole", "broadcast these small TABLES to every task"},
 		modeSummary, formatSummary, fileSizeSummary, compressionSummary, duckDBSummary,
 	}
 	readingSummaries = []flagSummary{
-		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
+		{"select", "keep or rename COLUMNS, such as 'id, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
-		{"type", "set the type of a column of the input"},
-		{"exclude", "leave out files that match PATTERN"},
-		{"file-name-column", "add a column NAME with the path of the file"},
+		{"type", "set a column's type, such as zip=string"},
+		{"exclude", "skip files that match PATTERN"},
+		{"file-name-column", "add a column NAME with each row's file path"},
 		{"input-format", "read parquet, csv, ndjson, arrow or avro"},
 	}
 	serverSummaries = []flagSummary{
-		{"listen", "accept calls at this address"},
-		{"advertise", "the host at which other processes reach this one"},
-		{"http", "serve health checks and metrics at this address"},
+		{"listen", "listen on HOST:PORT"},
+		{"advertise", "HOST that other processes use to reach this one"},
+		{"http", "serve health checks and metrics at HOST:PORT"},
 		tokenSummary,
 		{"tls-ca", "use TLS, and trust the CAs in FILE"},
-		{"tls-cert", "FILE with the certificate of this process"},
-		{"tls-key", "FILE with the private key of --tls-cert"},
+		{"tls-cert", "FILE with this process's TLS certificate"},
+		{"tls-key", "FILE with the private key for --tls-cert"},
 		duckDBSummary,
 	}
 
-	modeSummary        = flagSummary{"mode", "if DIR has files: error (default), append, overwrite, overwrite_partitions or ignore"}
+	modeSummary = flagSummary{"mode",
+		"if DIR has data: error (default), append, overwrite, overwrite_partitions or ignore"}
 	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
-	duckDBSummary      = flagSummary{"duckdb", "run queries with the DuckDB program at PATH"}
-	singleFileSummary  = flagSummary{"single-file", "write one file with the name of --out"}
+	duckDBSummary      = flagSummary{"duckdb", "run queries with the DuckDB executable at PATH"}
+	singleFileSummary  = flagSummary{"single-file", "write --out as one file, not a directory"}
 	dryRunSummary      = flagSummary{"dry-run", dryRunHelp}
 	jobFileSummary     = flagSummary{"file", "read the job from the YAML FILE"}
 	clusterSummary     = flagSummary{"coordinator", "use the cluster of the coordinator at HOST:PORT"}
-	tokenSummary       = flagSummary{"token-file", "read the token of the cluster from FILE"}
-	jsonSummary        = flagSummary{"output", "print text (default) or json"}
+	tokenSummary       = flagSummary{"token-file", "read the cluster's access token from FILE"}
+	jsonSummary        = flagSummary{"output", "print the report as text (default) or json"}
 )
 
 // commonFlags has the flags that -h shows for each command whose whole help has more than 60 lines.
 var commonFlags = map[string][]flagSummary{
 	"convert": slices.Concat([]flagSummary{
-		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
+		{"select", "keep or rename COLUMNS, such as 'id, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"sort-within", "sort all rows by COLUMNS, such as 'ts desc'"},
-		{"file-name-column", "add a column NAME with the path of the input file"},
+		{"file-name-column", "add a column NAME with each row's file path"},
 		{"merge-schema", "accept input files with different schemas"},
-		{"type", "set the type of a column of the input"},
-		{"csv-delimiter", "CHAR between the fields of CSV (default detected)"},
-		{"csv-out-delimiter", "CHAR between the fields of CSV output"},
+		{"type", "set a column's type, such as zip=string"},
+		{"csv-delimiter", "CHAR that separates CSV fields (default: detected)"},
+		{"csv-out-delimiter", "separate the fields of CSV output with CHAR"},
 		{"csv-no-header", "read and write CSV without a header"},
-		{"encoding", "NAME of the input's encoding, such as cp1252"},
+		{"encoding", "read text in the encoding NAME, such as cp1252"},
 		{"date-format", "PATTERN of dates in text, such as %m/%d/%Y"},
 		{"mode", "if FILE exists: error (default) or overwrite"},
-		{"format", "parquet, csv, ndjson, json-array, arrow (or by ending)"},
+		{"format", "parquet, csv, ndjson, json-array or arrow"},
 		compressionSummary,
-		{"compression-level", "N for zstd: 1 (default) to 22"},
+		{"compression-level", "use zstd level N: 1 (default) to 22"},
 		{"row-group-rows", "write row groups of N rows"},
 		dryRunSummary,
 	}, machineSummaries),
 	"repartition": slices.Concat(jobSummaries, []flagSummary{
 		{"max-rows-per-file", "write at most N rows to a file"},
-		{"file-name", "PATTERN of names: {value}.csv, {input}, data-{file}"},
+		{"file-name", "name files by PATTERN, such as data-{file}.csv"},
 		dryRunSummary, machineSummaries[0], clusterSummary,
 	}),
 	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries),
 	"plan": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{
-		{"exact", "read the partition columns, and count rows"},
-		{"write-schema", "write the inferred columns and types to FILE"},
+		{"exact", "scan the input to get exact row counts"},
+		{"write-schema", "save the inferred schema to FILE"},
 		jsonSummary,
 	}),
 	"submit": slices.Concat([]flagSummary{
 		jobFileSummary, clusterSummary, tokenSummary,
-		{"watch", "show the progress, and wait for the end"},
-		{"every", "with --new: repeat the job at intervals of TIME"},
+		{"watch", "wait for the job, and show its progress"},
+		{"every", "with --new: repeat the job every TIME"},
 	}, jobSummaries),
 	"query": slices.Concat(querySummaries, []flagSummary{singleFileSummary, dryRunSummary},
 		machineSummaries, []flagSummary{clusterSummary}),
@@ -119,48 +120,48 @@ var commonFlags = map[string][]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
 		{"where", "compact only partitions that match EXPRESSION"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
-		{"unique-by", "keep one row for each value of COLUMNS, or '*'"},
-		{"newest-by", "of duplicates, keep the greatest in COLUMNS"},
+		{"unique-by", "remove rows with duplicate values of COLUMNS"},
+		{"newest-by", "keep the duplicate with the highest COLUMNS"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
-		{"cluster-by", "keep near values of COLUMNS together (Z-order)"},
+		{"cluster-by", "cluster the rows by COLUMNS (Z-order)"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
-		{"remove-orphans", "remove unlisted table files older than AGE"},
-		{"unify", "also rewrite files that lack a column or are faulty"},
-		{"wait", "begin after another job that writes to DIR"},
+		{"remove-orphans", "delete unreferenced table files older than AGE"},
+		{"unify", "give all files the same schema"},
+		{"wait", "wait if another job is writing to DIR"},
 		fileSizeSummary, compressionSummary,
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"delete": slices.Concat([]flagSummary{
-		{"where", "remove the rows for which EXPRESSION is true"},
-		{"matching", "remove the rows whose keys are in FILE"},
-		{"dry-run", "count the rows and bytes, and change nothing"},
+		{"where", "delete the rows that match EXPRESSION"},
+		{"matching", "delete the rows whose keys are listed in FILE"},
+		{"dry-run", "show what would be deleted, and change nothing"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
-		{"receipt", "also write the receipt to FILE as JSON"},
-		{"wait", "begin after another job that writes to DIR"},
+		{"receipt", "save the job's final report to FILE as JSON"},
+		{"wait", "wait if another job is writing to DIR"},
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"keep": slices.Concat([]flagSummary{
-		{"catalog", "the Iceberg CATALOG of the targets table:PATTERN"},
+		{"catalog", "find Iceberg tables (table:PATTERN) in CATALOG"},
 		{"dry-run", "report the state of each table, and change nothing"},
-		{"every", "begin a round at intervals of TIME, such as 15m"},
-		{"cluster-by", "keep near values of COLUMNS together (Z-order)"},
+		{"every", "start a round every TIME, such as 15m"},
+		{"cluster-by", "cluster the rows by COLUMNS (Z-order)"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
-		{"remove-orphans", "remove unlisted table files older than AGE"},
-		{"compact-after", "compact a partition that has got no file for TIME"},
-		{"exclude", "leave out the tables that match PATTERN"},
+		{"remove-orphans", "delete unreferenced table files older than AGE"},
+		{"compact-after", "compact a partition after TIME without new files"},
+		{"exclude", "skip the tables that match PATTERN"},
 		{"max-bytes", "rewrite at most about SIZE in a round"},
-		{"max-time", "start no job when a round has taken TIME"},
+		{"max-time", "start no more compactions after TIME in a round"},
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"read": slices.Concat([]flagSummary{{"limit", "read only the first N rows"}}, readingSummaries),
 	"head": slices.Concat([]flagSummary{{"limit", "show N rows (default 10)"}}, readingSummaries),
 	"coordinator": slices.Concat([]flagSummary{
-		{"data-dir", "store the journal of the jobs in DIR"},
+		{"data-dir", "save the state of the jobs in DIR"},
 		{"servers", "the number of coordinators: 1, 3 or 5"},
 		{"join", "the addresses of the other coordinators"},
 		{"allow", "let jobs read and write only below this path"},
-		{"history", "add a record of each job to the history in DIR"},
+		{"history", "record each job in the job history at DIR"},
 	}, serverSummaries),
 	"executor": slices.Concat([]flagSummary{clusterSummary}, machineSummaries, []flagSummary{
-		{"temp-limit", "use at most SIZE of scratch space"},
-		{"allow-exec", "run the shell commands of jobs"},
+		{"temp-limit", "store at most SIZE in each --temp-dir"},
+		{"allow-exec", "let jobs run any program on this machine"},
 	}, serverSummaries),
 }
 
@@ -186,7 +187,7 @@ func (a *app) help(c *cobra.Command, whole func(*cobra.Command, []string)) {
 		head, _ := flagSyntax(c.Flags().Lookup(summary.name))
 		usageFlag(&b, head, summary.text)
 	}
-	fmt.Fprintf(&b, "\n`%s --help` describes the command and further flags.\n", c.CommandPath())
+	fmt.Fprintf(&b, "\nRun `%s --help` for details and all flags.\n", c.CommandPath())
 	if _, err := fmt.Fprint(c.OutOrStdout(), b.String()); err != nil {
 		c.PrintErrln(err)
 	}

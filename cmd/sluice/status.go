@@ -15,22 +15,19 @@ func (a *app) newStatus() *cobra.Command {
 	var o client.StatusOptions
 	var file string
 	c := &cobra.Command{
-		Use: "status DIR [flags]", Short: "Show what a directory or a table contains, and its problems",
+		Use: "status DIR [flags]", Short: "Summarize a directory or a table, and report its problems",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
-		Long: `Shows the format, the size, the partitions and the columns of DIR, and the recent versions of a table. It names what
-keeps other programs from reading the files together: conflicting types, several partitionings or formats, and damaged
-files. It also shows which partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL, and with --catalog the
-name of an Iceberg table.
+		Long: `Summarizes a directory or a table: its format, size, partitions, columns and recent versions. It
+reports problems such as conflicting types, mixed formats and damaged files, and shows which partitions need
+` + "`sluice compact`" + `. If you load DIR with --new, it also shows which input files were loaded or skipped.
 
-For a single Parquet file, it shows the row groups, and the codec, the size and the bounds of each column.
+DIR is a directory or a URL. With --catalog, it is the name of an Iceberg table. For a single Parquet file, you get
+its row groups and column statistics.
 
-If jobs with --new write to DIR, it shows what they have read and when, and which files are set aside and why. It fails if
-such a job would refuse the read list.
+The command reads only metadata and samples, and changes nothing. It exits with 0 even if it finds problems, unless
+the list of files that --new has loaded is unusable.
 
-The command reads only footers and metadata, and a sample of text files. It changes nothing, and a problem in DIR does not
-change its exit code.
-
-The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
+For the status of a job on a cluster, use ` + "`sluice describe job`" + `.`,
 		Example: `  sluice status mart
   sluice status orders.parquet
   sluice status mart --file landing/2026-05-01.csv
@@ -64,11 +61,12 @@ The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&file, "file", "", "show only whether and when the input file `PATH` was read; it need not exist any more")
-	f.StringVar(&o.ReadList, "read-list", "", "the `DIR` of the read list, if the jobs have --read-list")
+	f.StringVar(&file, "file", "",
+		"show only whether and when --new loaded the input file `PATH`, even if that file is gone")
+	f.StringVar(&o.ReadList, "read-list", "", "the `DIR` that you gave your --new jobs as --read-list")
 	f.StringVar(&o.Catalog, "catalog", "", catalogHelp)
 	f.Var(&o.TargetFileSize, "target-file-size",
-		"compare the files with `SIZE` to find the partitions to compact (default "+
+		"suggest compactions for a target file size of `SIZE` (default "+
 			ui.Size(int64(model.DefaultTargetFileSize))+")")
 	a.outputFlag(c)
 	return c

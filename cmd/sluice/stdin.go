@@ -40,7 +40,7 @@ type arrival struct {
 // bindCommand defines --input-command.
 func (r *arrival) bindCommand(c *cobra.Command) {
 	c.Flags().StringVar(&r.command, "input-command", "",
-		"`COMMAND` for the shell that writes the rows to its standard output, in place of INPUT; nothing is published unless it exits with 0")
+		"run the shell `COMMAND` and read its output instead of INPUT; if the command fails, nothing is written")
 	section(c.Flags(), sectionInput, "input-command")
 }
 

@@ -23,16 +23,19 @@ func (a *app) newSubmit() *cobra.Command {
 	c := &cobra.Command{
 		Use: "submit -f FILE [flags]", Short: "Submit a job file to a cluster", GroupID: groupCluster,
 		Args: noInputs("submit"),
-		Long: `Submits the job of a YAML file to a cluster and prints the id of the job. The keys of the file are the flags below in
-snake_case, and ` + "`input`" + ` for the list of inputs. Paths must be absolute, and the same on the coordinator and on all executors.
+		Long: `Sends a job file to a cluster, and prints the job's ID. The file is the same as for
+` + "`sluice run`" + `, but its paths must be absolute and the same on every machine.
 
-If another job writes to the output, the job fails, unless the file has the key ` + "`wait`" + `: then it begins after the other one.
+Add --wait or --watch to wait for the job and get its exit code. These flags also wait up to two minutes for a cluster
+that is still starting. Ctrl-C only stops the waiting; use ` + "`sluice cancel`" + ` to stop the job.
 
-With the key ` + "`every`" + ` the job becomes a schedule, which runs until it is cancelled; ` + "`sluice get schedules`" + ` lists them. Submitting
-the same schedule again prints the id of the first.
+Your job fails if another job is writing to the same output. To queue behind that job instead, put "wait: true" in the
+file.
 
-With --wait or --watch the command waits for the end of the job, and its exit code is that of the job. It also waits up to two
-minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the job; ` + "`sluice cancel`" + ` cancels the job.`,
+With --every, the job becomes a schedule that repeats until you cancel it. Submitting the same schedule twice does not
+create a second one.
+
+Manual: docs/operate/clusters.md`,
 		Example: `  sluice submit -f job.yaml --coordinator 127.0.0.1:7400
   sluice submit -f job.yaml --coordinator 127.0.0.1:7400 --watch`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -77,8 +80,8 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 	cl.bindClient(c)
 	f := c.Flags()
 	f.BoolVar(&wait, "wait", false,
-		"wait for the end of the job and show its receipt; if stderr is not a terminal, also show progress")
-	f.BoolVar(&watch, "watch", false, "wait for the end of the job and show its progress and receipt")
+		"wait for the job to end, and print its final report; progress is shown only if stderr is not a terminal")
+	f.BoolVar(&watch, "watch", false, "like --wait, but always show progress")
 	section(f, sectionHere, "wait", "watch")
 	j.bindDryRun(c)
 	j.bindReceipt(c)
@@ -144,9 +147,10 @@ func (a *app) newWait() *cobra.Command {
 	var j jobFlags
 	var progress string
 	c := &cobra.Command{
-		Use: "wait ID [flags]", Short: "Wait for the end of a job and show its receipt", GroupID: groupCluster, Args: jobArgs,
-		Long: `Waits until a job has ended, and shows its receipt. The exit code is the same as if the job had run in this process. Ctrl-C ends
-the waiting, not the job.`,
+		Use: "wait ID [flags]", Short: "Wait for a job to end, and print its result",
+		GroupID: groupCluster, Args: jobArgs,
+		Long: `Waits for a job on a cluster to end, prints its final report (the receipt), and exits with the job's
+exit code. Ctrl-C only stops the waiting, and the job keeps running.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := errors.Join(a.checkReceipt(j.flags.Receipt),
 				a.reportThere(j.flags.historyOptions, model.JobSpec{})); err != nil {
@@ -167,14 +171,16 @@ the waiting, not the job.`,
 func (a *app) newCancel() *cobra.Command {
 	var reason string
 	c := &cobra.Command{
-		Use: "cancel ID [flags]", Short: "Cancel a job; its output does not change", GroupID: groupCluster, Args: jobArgs,
-		Long: `Cancels a job and removes its staged files. The output stays as it was before the job. A job that has ended, or whose
-output is already committed, cannot be cancelled.
+		Use: "cancel ID [flags]", Short: "Cancel a job, and leave its output unchanged",
+		GroupID: groupCluster, Args: jobArgs,
+		Long: `Cancels a job on a cluster and deletes its temporary files. The output stays as it was before the job.
+You cannot cancel a job that has already committed.
 
-With the id of a schedule, no further run begins, and the current one is cancelled. The rows of earlier runs stay.`,
+If ID is a schedule (a job with --every), this cancels the current run and all future ones. The rows of earlier runs
+stay.`,
 	}
 	c.Flags().StringVar(&reason, "reason", "cancelled by sluice cancel",
-		"`TEXT` that is shown to users who wait for the job")
+		"give `TEXT` as the reason to anyone who is waiting for the job")
 	return a.asking(c, func(ctx context.Context, cluster *client.Cluster, args []string) error {
 		id := model.JobID(args[0])
 		if err := cluster.Cancel(ctx, id, reason); err != nil {

@@ -13,19 +13,19 @@ import (
 
 func (a *app) newTLS() *cobra.Command {
 	c := &cobra.Command{
-		Use: "tls create|renew DIR", Short: "Make the certificates of a cluster", GroupID: groupServe,
+		Use: "tls create|renew DIR", Short: "Create or renew the TLS certificates of a cluster", GroupID: groupServe,
 	}
 	return a.group(c, "create or renew", a.newTLSCreate(), a.newTLSRenew())
 }
 
 func (a *app) newTLSCreate() *cobra.Command {
-	return a.tlsCommand("create DIR [flags]", "Make a CA and the certificates of a cluster",
-		`Writes to DIR the CA ca.pem, which is valid for 10 years, and a certificate for each kind of process and client: coordinator.pem,
-executor.pem, administer.pem, submit.pem and read.pem. The private keys are in files that end in -key.pem, and only their owner can
-read them.
+	return a.tlsCommand("create DIR [flags]", "Create a CA and the TLS certificates of a cluster",
+		`Creates the TLS files for a cluster in DIR: a certificate authority (ca.pem, valid for 10 years), and a
+certificate for each role: coordinator.pem, executor.pem, administer.pem, submit.pem and read.pem. Their private keys
+end in -key.pem. Existing files are kept.
 
-Files that exist are kept: a second call makes those that are missing. Give each process ca.pem, its certificate and its key. Keep
-ca-key.pem where no process of the cluster runs: with it everybody can make certificates.`,
+Give each process ca.pem, its own certificate and its own key. Store ca-key.pem outside the cluster, because anyone
+who has it can issue certificates.`,
 		`  sluice tls create tls
   sluice coordinator --listen 0.0.0.0:7400 --allow /lake --tls-ca tls/ca.pem \
       --tls-cert tls/coordinator.pem --tls-key tls/coordinator-key.pem \
@@ -33,9 +33,9 @@ ca-key.pem where no process of the cluster runs: with it everybody can make cert
 }
 
 func (a *app) newTLSRenew() *cobra.Command {
-	return a.tlsCommand("renew DIR [flags]", "Replace the certificates of a cluster before they expire",
-		`Replaces the certificates that sluice tls create wrote to DIR by new ones of the same CA and with the same keys. Copy them to the
-processes: each uses its new certificate within some seconds, and running jobs continue.`,
+	return a.tlsCommand("renew DIR [flags]", "Renew the certificates of a cluster before they expire",
+		`Renews the certificates that `+"`sluice tls create`"+` wrote to DIR, with the same CA and keys. Copy the
+new certificates to your machines. Running processes pick them up within seconds, and need no restart.`,
 		"  sluice tls renew tls", certs.Renew)
 }
 
@@ -48,7 +48,7 @@ func (a *app) tlsCommand(use, short, long, example string, do issue) *cobra.Comm
 		Use: use, Short: short, Long: long, Example: example, Args: exactArgs("DIR"),
 		RunE: func(_ *cobra.Command, args []string) error { return a.issue(args[0], days, dry, do) },
 	}
-	c.Flags().IntVar(&days, "days", 365, "make certificates that are valid for `N` days (default 365)")
+	c.Flags().IntVar(&days, "days", 365, "make the certificates valid for `N` days (default 365)")
 	c.Flags().BoolVar(&dry, "dry-run", false, dryRunHelp)
 	section(c.Flags(), sectionHere, "days", "dry-run")
 	return c

@@ -13,11 +13,11 @@ import (
 const (
 	sectionMain     = ""
 	sectionInput    = "Input"
-	sectionLanding  = "Landing zones"
-	sectionFiles    = "Files"
-	sectionText     = "Text files, read and written"
+	sectionLanding  = "Incremental loads"
+	sectionFiles    = "Output files"
+	sectionText     = "CSV and JSON"
 	sectionAdvanced = "Advanced"
-	sectionProcess  = "This machine"
+	sectionProcess  = "Resources"
 	sectionCluster  = "Cluster"
 	sectionHere     = "Output of this command"
 )
@@ -140,8 +140,15 @@ func flagSyntax(f *pflag.Flag) (head, text string) {
 	case f.Shorthand != "":
 		head = "  -" + f.Shorthand + ", --" + f.Name
 	}
-	value, text := pflag.UnquoteUsage(f)
+	value, text := unquoteUsage(f)
 	return head + valueSyntax(f, value), text
+}
+
+// unquoteUsage returns the placeholder of a flag's value, and the description. pflag takes the placeholder from the
+// description, so one that does not fit into the sentence is written in front of it: "`MODE`: what to do if".
+func unquoteUsage(f *pflag.Flag) (value, text string) {
+	value, text = pflag.UnquoteUsage(f)
+	return value, strings.TrimPrefix(text, value+": ")
 }
 
 // valueSyntax returns what follows the name of a flag. A value that can be left out is not a word of its own.

@@ -10,7 +10,7 @@ import (
 
 func (a *app) newVersion() *cobra.Command {
 	return &cobra.Command{
-		Use: "version", Short: "Print the version of this program", GroupID: groupOther, Args: noArgs,
+		Use: "version", Short: "Print the version of Sluice", GroupID: groupOther, Args: noArgs,
 		RunE: func(*cobra.Command, []string) error { return a.printVersion() },
 	}
 }

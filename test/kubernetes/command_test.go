@@ -42,7 +42,7 @@ const (
 func TestCommandsGetTheFlagsThatTheyHave(t *testing.T) {
 	t.Parallel()
 	program := theProgram(t)
-	jobs, _, _ := strings.Cut(mustRun(t, "", program, "--help"), "Processes of a cluster:")
+	jobs, _, _ := strings.Cut(mustRun(t, "", program, "--help"), "Run a cluster:")
 	verbs := regexp.MustCompile(`(?m)^  ([a-z]+)  `).FindAllStringSubmatch(jobs, -1)
 	if len(verbs) < 15 {
 		t.Fatalf("found the verbs %q, want all those for datasets and clusters", verbs)
