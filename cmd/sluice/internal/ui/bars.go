@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
+
+	"github.com/sluice-engine/sluice/model"
 )
 
 // writeLine writes a value as one line of JSON. It ignores errors, because a job does not fail for lack of a progress
@@ -26,7 +29,7 @@ func writeLine(w io.Writer, v any) {
 const (
 	barsAfter  = 300 * time.Millisecond
 	barRefresh = 125 * time.Millisecond
-	barWidth   = 28
+	barWidth   = 24
 	barSteps   = 1000
 )
 
@@ -42,9 +45,8 @@ type bars struct {
 }
 
 type laneBar struct {
-	bar   *mpb.Bar
-	count atomic.Pointer[string]
-	text  atomic.Pointer[string]
+	bar  *mpb.Bar
+	text atomic.Pointer[string]
 }
 
 func (b *bars) Update(s Snapshot) {
@@ -84,14 +86,14 @@ func (b *bars) start() {
 }
 
 func (b *bars) addLane(l Lane) *laneBar {
+	name := l.Name
+	if name == string(model.TaskDirect) { // users need not know that its tasks write without a shuffle
+		name = "write"
+	}
 	lb := &laneBar{}
 	lb.bar = b.box.New(barSteps, mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
-		mpb.PrependDecorators(
-			decor.Name(fmt.Sprintf("  %-6s ", l.Name)),
-			decor.Any(func(decor.Statistics) string { return load(&lb.count) },
-				decor.WC{W: 15, C: decor.DindentRight | decor.DextraSpace}),
-		),
-		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return " " + load(&lb.text) })),
+		mpb.PrependDecorators(decor.Name(fmt.Sprintf("  %-7s", name))),
+		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return load(&lb.text) })),
 	)
 	b.all = append(b.all, lb.bar)
 	return lb
@@ -105,12 +107,19 @@ func load(p *atomic.Pointer[string]) string {
 }
 
 func (lb *laneBar) show(c *clock, l Lane) {
-	count := l.count()
-	text := c.figures(l)
-	lb.count.Store(&count)
+	text := c.brief(l)
 	lb.text.Store(&text)
 	// The bar never reaches its last step: mpb cannot set a complete bar back, and a stage repeats lost tasks.
 	lb.bar.SetCurrent(min(int64(l.fraction()*barSteps), barSteps-1))
+}
+
+// brief returns the rows and the remaining time of a lane, which leave room for its bar on a terminal of 80 columns.
+func (c *clock) brief(l Lane) string {
+	text := l.rows()
+	if left, ok := c.left(l); ok {
+		text = cmp.Or(text, l.count()) + ", " + Seconds(left) + " left"
+	}
+	return text
 }
 
 func (b *bars) Close() {

@@ -57,6 +57,17 @@ func (l Lane) count() string {
 	return fmt.Sprintf("%d/%d %s", l.Done, l.Tasks, l.Unit)
 }
 
+// rows returns the number of rows so far, or "" if none are known.
+func (l Lane) rows() string {
+	switch {
+	case l.RowsGoal > 0:
+		return fmt.Sprintf("%s of %s rows", Count(l.Rows), Count(l.RowsGoal))
+	case l.Rows > 0:
+		return Count(l.Rows) + " rows"
+	}
+	return ""
+}
+
 // fraction returns the finished part of a lane: of its rows if their number is known, else of its tasks.
 func (l Lane) fraction() float64 {
 	switch {
@@ -163,13 +174,11 @@ func (c *clock) left(l Lane) (time.Duration, bool) {
 	return time.Duration(float64(c.worked(l)) * (1 - f) / f), true
 }
 
-// figures returns the text about a lane that bars and plain lines contain.
+// figures returns the text about a lane that plain lines contain.
 func (c *clock) figures(l Lane) string {
 	var parts []string
-	if l.RowsGoal > 0 {
-		parts = append(parts, fmt.Sprintf("%s of %s rows", Count(l.Rows), Count(l.RowsGoal)))
-	} else if l.Rows > 0 {
-		parts = append(parts, Count(l.Rows)+" rows")
+	if rows := l.rows(); rows != "" {
+		parts = append(parts, rows)
 	}
 	if r := perSecond(l.Bytes, c.worked(l)); r > 0 {
 		parts = append(parts, fmt.Sprintf("%.1f MB/s", float64(r)/1e6))

@@ -138,11 +138,15 @@ func TestBarsLetLogLinesThrough(t *testing.T) {
 	if b.box == nil || len(b.lanes) != 2 {
 		t.Fatalf("want two bars, got %d", len(b.lanes))
 	}
-	if got := load(&b.lanes[0].count); got != "1/4 tasks" {
-		t.Errorf("got %q, want 1/4 tasks", got)
+	if got := load(&b.lanes[0].text); got != "250 of 1,000 rows" {
+		t.Errorf("got %q, want 250 of 1,000 rows", got)
 	}
 	if _, err := b.console.Write([]byte("a line of the log\n")); err != nil {
 		t.Fatal(err)
+	}
+	pl.at(2*time.Second, statusOf(model.JobRunning, mapping(2, 500), reducing(0, 0)))
+	if got := load(&b.lanes[0].text); !strings.HasPrefix(got, "500 of 1,000 rows, ") || !strings.HasSuffix(got, " left") {
+		t.Errorf("got %q, want the rows and the time left", got)
 	}
 	// A stage whose outputs were lost goes back.
 	pl.at(2*time.Second, statusOf(model.JobRunning, mapping(4, 1000), reducing(0, 0)))
