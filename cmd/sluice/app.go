@@ -52,19 +52,20 @@ type app struct {
 }
 
 func newApp(stdin io.Reader, stdout, stderr io.Writer, getenv func(string) string) *app {
-	terminal := false
-	if f, ok := stderr.(*os.File); ok {
-		terminal = term.IsTerminal(int(f.Fd()))
+	console := ui.NewConsole(stderr, false)
+	if f, ok := stderr.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		console = ui.NewConsole(stderr, true)
+		console.Width = widthOf(f)
 	}
 	oneStream := isSameFile(stdout, stderr)
 	screen, ok := stdout.(*os.File)
 	if ok && term.IsTerminal(int(screen.Fd())) {
-		stdout = &ui.Screen{W: screen}
+		stdout = &ui.Screen{W: screen, Width: widthOf(screen)}
 	} else {
 		screen = nil
 	}
 	return &app{
-		stdin: stdin, stdout: stdout, screen: screen, stderr: ui.NewConsole(stderr, terminal), getenv: getenv, fs: vfs.OS,
+		stdin: stdin, stdout: stdout, screen: screen, stderr: console, getenv: getenv, fs: vfs.OS,
 		interrupted: func() bool { return false }, jobCommands: map[*cobra.Command]*jobFlags{}, oneStream: oneStream,
 	}
 }

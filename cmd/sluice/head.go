@@ -55,7 +55,7 @@ func (a *app) head(ctx context.Context, fsys vfs.FS, j job, limit int64) error {
 	defer h.Release()
 	shown := ui.Head{Schema: h.Schema(), Batches: h.Batches, Files: h.Files, Listed: h.Listed, Width: unlimitedWidth}
 	if a.screen != nil {
-		shown.Width = a.screenWidth()
+		shown.Width = widthOf(a.screen)
 	}
 	if err := a.writeStdout(ctx, func(w io.Writer) error { return shown.Print(w) }); err != nil {
 		return err

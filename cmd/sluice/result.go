@@ -180,7 +180,7 @@ func (a *app) showRows(w io.Writer, to *rowsOut, path string, given *model.JobSp
 	}
 	var rows int64
 	if to.format == formatTable {
-		t := ui.Rows{W: w, Width: a.screenWidth(), Schema: in.Schema(),
+		t := ui.Rows{W: w, Width: widthOf(a.screen), Schema: in.Schema(),
 			Others: "name others in the query, or use --format ndjson"}
 		rows, err = in.Each(limit, t.Write)
 		err = errors.Join(err, t.Close())

@@ -14,9 +14,9 @@ import (
 // defaultWidth is the width of a terminal that does not report one.
 const defaultWidth = 80
 
-// screenWidth returns the number of characters in a line of the terminal.
-func (a *app) screenWidth() int {
-	size, err := unix.IoctlGetWinsize(int(a.screen.Fd()), unix.TIOCGWINSZ)
+// widthOf returns the number of characters in a line of a terminal.
+func widthOf(terminal *os.File) int {
+	size, err := unix.IoctlGetWinsize(int(terminal.Fd()), unix.TIOCGWINSZ)
 	if err != nil || size.Col == 0 {
 		return defaultWidth
 	}

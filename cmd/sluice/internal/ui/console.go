@@ -20,6 +20,8 @@ type Console struct {
 	Now func() time.Time
 	// Secrets, which may be nil, replaces texts that must not be printed. It is set before the first line.
 	Secrets *strings.Replacer
+	// Width is the number of characters in a line of the terminal, or 0 for a file or a pipe.
+	Width int
 
 	out         io.Writer
 	terminal    bool
@@ -51,13 +53,16 @@ func (c *Console) Write(b []byte) (int, error) {
 	return c.write(b)
 }
 
-// write removes the secrets of URLs: standard error is often kept as a log.
-func (c *Console) write(b []byte) (int, error) {
-	text := string(b)
+// redacted removes secrets, also those of URLs: standard error is often kept as a log.
+func (c *Console) redacted(text string) string {
 	if c.Secrets != nil {
 		text = c.Secrets.Replace(text)
 	}
-	text = redact.URLs(text)
+	return redact.URLs(text)
+}
+
+func (c *Console) write(b []byte) (int, error) {
+	text := c.redacted(string(b))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.above != nil {

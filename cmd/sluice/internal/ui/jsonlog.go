@@ -44,7 +44,7 @@ func (c *Console) Error(line string) {
 		l.record(slog.LevelError, line)
 		return
 	}
-	c.Line("%s%s", messagePrefix, line)
+	c.Line("%s", c.wrapped(messagePrefix+line))
 }
 
 // Flush writes a last line that has no line end.

@@ -10,7 +10,7 @@ import (
 // All notes are printed by this file, each as a line that begins with its severity.
 
 // note prints a note. about is empty, or a text such as "mart: " that comes first.
-func (p *printer) note(about string, n model.Note) { p.line("%s%s", about, n.Labelled()) }
+func (p *printer) note(about string, n model.Note) { p.message(about + n.Labelled()) }
 
 // notes prints a paragraph of notes.
 func (p *printer) notes(notes model.Notes) {
@@ -25,7 +25,8 @@ func (p *printer) notes(notes model.Notes) {
 // warningsOfStatus prints warnings in the style of `sluice status`, whose paragraphs begin with a capital letter.
 func (p *printer) warningsOfStatus(warnings model.Notes) {
 	for _, n := range warnings {
-		p.line("\nWarning: %s", n.Text)
+		p.line("")
+		p.message("Warning: " + n.Text)
 	}
 }
 

@@ -60,7 +60,9 @@ func OutputStatus(w io.Writer, s *status.Output) error {
 
 func (p *printer) problems(s *status.Output) {
 	for _, problem := range s.Problems {
-		p.line("\nProblem: %s\n  %s", problem.Text, problem.Help)
+		p.line("")
+		p.message("Problem: " + problem.Text)
+		p.message("  " + problem.Help)
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 // hide text, are written as escapes such as \u001b. Line ends and tabs remain.
 type Screen struct {
 	W io.Writer
+	// Width is the number of characters in a line, or 0 if it is not known.
+	Width int
 
 	part []byte // the beginning of a character at the end of the last call
 }
