@@ -41,7 +41,8 @@ func describeRun(r *model.Receipt) string {
 		return fmt.Sprintf("job %s added no rows: %s", r.Job, r.Nothing)
 	case r.Changes != nil:
 		c := r.Changes
-		return fmt.Sprintf("job %s succeeded: files read %d, rows inserted %d, replaced %d, superseded %d, removed %d",
+		return fmt.Sprintf("job %s succeeded: files read %d, rows inserted %d, replaced %d, skipped as duplicate or "+
+			"outdated %d, removed %d",
 			r.Job, r.FilesIn-c.RewrittenFiles, c.Inserted, c.Replaced, c.Superseded, c.Removed)
 	case r.Mode == model.ModeCompact:
 		return fmt.Sprintf("job %s compacted %d files into %d", r.Job, r.FilesIn, r.FilesOut)

@@ -197,7 +197,8 @@ func (s *JobSpec) validateFormat(bad func(field, format string, a ...any)) {
 		bad("compression", "%s files cannot be compressed with %q: want one of %s", s.Format, s.Compression,
 			strings.Join(codecs, ", "))
 	case !s.WritesParquet() && (len(s.BloomFilter) > 0 || s.Delta):
-		bad("format", "%s files have neither Bloom filters nor delta encoding: leave --bloom-filter and --delta out",
+		bad("format", "%s files have neither Bloom filters nor delta encoding: remove --bloom-filter and --delta, or "+
+			"write Parquet",
 			s.Format)
 	}
 }

@@ -473,7 +473,7 @@ func (s *JobSpec) Validate() error {
 		bad("input", "name at least one file, directory or glob to read")
 	}
 	if s.Out == "" && !s.SingleFile {
-		bad("out", "name the directory to write")
+		bad("out", "no output was given: name the directory to write, as in --out DIR")
 	}
 	s.validateWeb(bad)
 	s.validateSecrets(bad)
@@ -504,7 +504,8 @@ func (s *JobSpec) Validate() error {
 		}
 	}
 	if s.NoFsync && s.Mode.Removes() {
-		bad("no_fsync", "not with mode %s, which removes old files: the new files must be on the disk before",
+		bad("no_fsync", "cannot be used with mode %s: the new files must be safely on disk before the job removes the "+
+			"old ones",
 			s.givenMode())
 	}
 	if s.NoFsync && strings.Contains(s.Out, "://") {
@@ -525,7 +526,8 @@ func (s *JobSpec) Validate() error {
 		bad("max_rows_per_file", "%d: want 1 or more", s.MaxRowsPerFile)
 	}
 	if s.TargetFileSize < 64<<10 {
-		bad("target_file_size", "%s is too small: want at least 64KiB, or a number of rows with --max-rows-per-file",
+		bad("target_file_size", "%s is too small: give at least 64KiB, or limit the number of rows in a file with "+
+			"--max-rows-per-file",
 			s.TargetFileSize)
 	}
 	s.validateRowGroups(bad)
@@ -553,7 +555,8 @@ func (s *JobSpec) Validate() error {
 	s.validateReplaced(bad)
 	switch {
 	case s.Widen && s.Mode != ModeAppend && s.Mode != ModeOverwritePartitions:
-		bad("widen", "it is for --mode append and overwrite_partitions, which add rows to a dataset: the mode is %s",
+		bad("widen", "this option needs --mode append or overwrite_partitions, which add rows to a dataset, but the mode "+
+			"is %s",
 			s.givenMode())
 	case s.Widen && len(s.Stages) > 0:
 		bad("widen", "the result of a query is not known before it runs: write it to another output, "+
@@ -652,7 +655,7 @@ func (s *JobSpec) validatePartitioner(bad func(field, format string, a ...any)) 
 		bad("rebalance", "it only works with --by, and without -n and --partition-by; the files of partition values always have the target size")
 	}
 	if s.WritePartitionColumns && len(s.PartitionBy) == 0 {
-		bad("write_partition_columns", "there are no partition columns: give them with --partition-by")
+		bad("write_partition_columns", "there are no partition columns: name them with --partition-by")
 	}
 }
 
@@ -717,7 +720,8 @@ func (s *JobSpec) validateShuffled(bad func(field, format string, a ...any)) {
 // validateCompact checks what compaction leaves no choice in: it keeps the partitions of the output that it reads.
 func (s *JobSpec) validateCompact(bad func(field, format string, a ...any)) {
 	if len(s.Input) != 1 || s.Input[0] != s.Out {
-		bad("input", "mode %s reads the output: want %q", s.givenMode(), s.Out)
+		bad("input", "mode %s changes a dataset in place, so the input must be the same as the output, %q",
+			s.givenMode(), s.Out)
 	}
 	switch n := len(s.ClusterBy); {
 	case n > MaxClusterColumns:
@@ -726,7 +730,9 @@ func (s *JobSpec) validateCompact(bad func(field, format string, a ...any)) {
 		bad("cluster_by", "a job that removes rows leaves the others in their files: cluster them in a second compaction")
 	}
 	if len(s.PartitionBy)+len(s.By)+len(s.RangeBy) > 0 || s.N != 0 || s.NoShuffle || s.Rebalance {
-		bad("mode", "%s keeps the partitions that are there: leave out what makes others", s.givenMode())
+		bad("mode", "%s keeps the existing partitions, so it cannot be combined with --partition-by, --by, --range-by, "+
+			"-n, --no-shuffle or --rebalance; to change the partitions, use `sluice repartition` with --mode overwrite",
+			s.givenMode())
 	}
 }
 

@@ -141,8 +141,8 @@ func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
 	case s.NamesOutTable():
 		bad("again", "%s", NotAgainInTables)
 	case len(s.PartitionBy) == 0 && len(s.AsTheyAre) == 0 && !s.KeepOptions:
-		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new; "+
-			"for an output without partitions, name the files that have changed with --as-they-are")
+		bad("again", "this option reloads whole partitions: name the partition columns with --partition-by, as in the "+
+			"jobs with --new; if the output has no partitions, name the files that have changed with --as-they-are")
 	case s.Where == "" && len(s.AsTheyAre) == 0 && len(s.PartitionBy) > 0: // otherwise the plan names the partitions
 		bad("again", "select the partitions to replace with --where, such as \"%s = '...'\"",
 			DirectoryColumn(s.PartitionBy[0]))

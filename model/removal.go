@@ -32,13 +32,15 @@ func (s *JobSpec) normalizeReplaceWhere() {
 func (s *JobSpec) validateReplaced(bad func(field, format string, a ...any)) {
 	switch {
 	case s.ReplaceWhere != "" && s.Mode != ModeOverwritePartitions:
-		bad("replace_where", "it selects the partitions that --mode overwrite replaces, and the mode is %s",
+		bad("replace_where", "this option selects the partitions that an overwrite replaces, so it needs --mode "+
+			"overwrite, but the mode is %s",
 			s.givenMode())
 	case s.Mode != ModeOverwritePartitions || len(s.PartitionBy) > 0 || s.NamesOutTable():
 	case !s.HasLayout(): // the plan takes the partition columns from the output, or refuses the job
 	case s.ReplaceWhere != "":
-		bad("replace_where", "it selects whole partitions: give their columns with --partition-by")
+		bad("replace_where", "this option selects whole partitions: name the partition columns with --partition-by")
 	default:
-		bad("mode", "%s replaces the directories that the job writes: give their columns with --partition-by", s.Mode)
+		bad("mode", "%s replaces the partitions that the job writes, so it needs partition columns: name them with "+
+			"--partition-by", s.Mode)
 	}
 }

@@ -58,7 +58,8 @@ func (s *JobSpec) validateDelete(bad func(field, format string, a ...any)) {
 	case s.Where == "" && s.Matching == "":
 		bad("where", "a delete needs a condition, such as \"ts < '2025-01-01'\", or a file of keys with --matching")
 	case s.Where != "" && s.Matching != "":
-		bad("matching", "a delete has a condition or a file of keys: remove one, or add the column to the file")
+		bad("matching", "a delete takes either a condition (--where) or a file of keys (--matching), not both: remove "+
+			"one, or add the column of the condition to the file")
 	case len(s.UniqueBy) > 0:
 		bad("unique_by", "a delete removes no duplicates: use `sluice compact --unique-by`")
 	}
@@ -70,7 +71,8 @@ func (s *JobSpec) validateUnique(bad func(field, format string, a ...any)) {
 	case len(s.UniqueBy) == 0 && s.Upserts():
 		bad("unique_by", "an upsert needs the columns that identify a row, such as --unique-by id")
 	case len(s.UniqueBy) == 0 && len(s.NewestBy) > 0:
-		bad("newest_by", "it chooses among the rows of one key: name the columns of the key with --unique-by")
+		bad("newest_by", "this option decides which row to keep when several have the same key, so it needs a key: name "+
+			"its columns with --unique-by")
 	case len(s.UniqueBy) == 0:
 	case len(s.Stages) > 0:
 		bad("unique_by", "the result of a query is not known before it runs: write it to another output, and read "+
@@ -113,6 +115,6 @@ func (s *JobSpec) validateRowChanges(bad func(field, format string, a ...any)) {
 		}
 	}
 	if addsOrRewrites := inPlace || s.Mode == ModeAppend; addsOrRewrites && !s.WritesParquet() {
-		bad("format", "stored rows are changed only in Parquet files and tables: remove it")
+		bad("format", "Sluice can replace or remove existing rows only in Parquet files and tables: remove this option")
 	}
 }

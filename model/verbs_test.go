@@ -13,12 +13,12 @@ func TestErrorsNameTheVerbOfTheUser(t *testing.T) {
 		mode          Mode
 		options, want string
 	}{
-		{ModeDelete, `"no_fsync": true`, "not with mode delete"},
+		{ModeDelete, `"no_fsync": true`, "cannot be used with mode delete"},
 		{ModeDelete, `"widen": true`, "the mode is delete"},
 		{ModeDelete, `"file_name_column": "f"`, "a delete keeps the columns"},
 		{ModeDelete, `"shuffle_rows": 1`, "a delete keeps the order"},
-		{ModeDelete, `"out": "/other"`, "mode delete reads the output"},
-		{ModeDelete, `"n": 2`, "delete keeps the partitions"},
+		{ModeDelete, `"out": "/other"`, "mode delete changes a dataset in place"},
+		{ModeDelete, `"n": 2`, "delete keeps the existing partitions"},
 		{ModeDelete, `"file_name": "a-{task}"`, "and a delete, need"},
 		{ModeDelete, `"new": true`, "delete would replace"},
 		{ModeDelete, `"replace_where": "a = 1"`, "the mode is delete"},

@@ -48,11 +48,11 @@ func addTo(t *testing.T, outFile, name, text string, spec model.JobSpec) (*surve
 
 func TestTextTakesTheTypesOfTheOutput(t *testing.T) {
 	for name, c := range map[string]struct{ file, text, want, note string }{
-		"same columns":               {"a.csv", "type,n\n7,1\n", "type STRING, n INT64", "without nulls"},
-		"other order":                {"a.csv", "n,type\n1,7\n", "type STRING, n INT64", "without nulls"},
+		"same columns":               {"a.csv", "type,n\n7,1\n", "type STRING, n INT64", "not allow nulls"},
+		"other order":                {"a.csv", "n,type\n1,7\n", "type STRING, n INT64", "not allow nulls"},
 		"values of a wider type":     {"a.csv", "type,n\n7,2.5\n", "type STRING, n INT64", ""}, // refused when they are read
-		"a new column":               {"a.csv", "type,n,day\n7,1,2024-05-01\n", "type STRING, n INT64, day DATE", "new in"},
-		"a column is missing":        {"a.ndjson", `{"n": 1}`, "type STRING, n INT64", "missing in the input: column type"},
+		"a new column":               {"a.csv", "type,n,day\n7,1,2024-05-01\n", "type STRING, n INT64, day DATE", "gets the new"},
+		"a column is missing":        {"a.ndjson", `{"n": 1}`, "type STRING, n INT64", "the input lacks column type"},
 		"a column without any value": {"a.ndjson", `{"n": null, "type": "x"}`, "type STRING, n INT64", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -82,7 +82,7 @@ func TestWideningNamesTheTypesInAList(t *testing.T) {
 	writeParquet(t, in, "SELECT [1::BIGINT] AS v")
 	mustSluice(t, job...)
 	writeParquet(t, in, "SELECT [1.5::DOUBLE] AS v")
-	const want = "column v becomes LIST<DOUBLE>, and was LIST<INT64>"
+	const want = "column v becomes LIST<DOUBLE> instead of LIST<INT64>"
 	if r := mustSluice(t, job...); !strings.Contains(r.stdout+r.stderr, want) {
 		t.Errorf("want the note %q\n%s", want, r)
 	}

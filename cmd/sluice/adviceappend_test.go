@@ -11,7 +11,7 @@ func (s *scene) twoDays(first, second string) string {
 }
 
 var _ = addAdvice(
-	advice{"a fraction after whole numbers", "use --widen, which gives the column a type", func(s *scene) {
+	advice{"a fraction after whole numbers", "use --widen to change the column to a type", func(s *scene) {
 		s.told(s.twoDays("id,price\n1,2\n", "id,price\n2,2.5\n")).again("--widen")
 		s.wantData("mart", "id BIGINT, price DOUBLE", "1|2.0", "2|2.5")
 	}},
@@ -67,7 +67,7 @@ var _ = addAdvice(
 		s.told("repartition in --out mart --partition-by shop --mode append").again("--type")
 		s.wantDirs("mart", "shop=7", "shop=007")
 	}},
-	advice{"an output that is not empty", "use --mode to append to them or replace them", func(s *scene) {
+	advice{"an output that is not empty", "add to these files with --mode append", func(s *scene) {
 		s.told(s.twoDays("id\n1\n", "id\n2\n")+" --mode error").againWith("--mode", "append")
 		s.wantData("mart", "id BIGINT", "1", "2")
 	}},

@@ -23,7 +23,7 @@ var _ = addAdvice(
 		s.told("repartition a.csv --out t --mode append --no-shuffle").again("--file-buckets")
 		s.wantRows("SELECT count(DISTINCT id) FROM 't/*.parquet'", "7")
 	}},
-	advice{"compact recommends a conversion of text", "so the files are unchanged", func(s *scene) {
+	advice{"compact recommends a conversion of text", "so nothing was changed: convert the files", func(s *scene) {
 		s.write("t/a.csv", "id;price\n1;1.234,50\n")
 		s.write("t/b.csv", "id;price\n2;7,25\n")
 		s.told("compact t").follow("DIR", "mart")

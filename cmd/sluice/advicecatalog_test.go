@@ -11,7 +11,7 @@ import (
 
 var _ = addAdvice(advice{
 	name: "a registered copy gets its own files",
-	says: "write that table's rows to a new one",
+	says: "that you know to be the copy to a new table",
 	test: func(s *scene) {
 		const uri = "sqlite:///c.db"
 		const catalog = " --catalog " + uri
@@ -19,7 +19,7 @@ var _ = addAdvice(advice{
 		s.must("repartition in.parquet --out table:db.t" + catalog)
 		metadata := s.register(uri, "db.t", "db.copy")
 		s.must("delete table:db.t --where id=3" + catalog)
-		s.told("compact db.t --expire-snapshots 0s"+catalog).follow("OLD", "db.copy", "NEW", "db.new", "CATALOG", uri)
+		s.told("compact db.t --expire-snapshots 0s"+catalog).follow("COPY", "db.copy", "NEW", "db.new", "CATALOG", uri)
 		s.check(os.Rename(path.Dir(path.Dir(strings.TrimPrefix(metadata, "file://"))), "gone"))
 		s.must("verify in.parquet table:db.new" + catalog)
 	},

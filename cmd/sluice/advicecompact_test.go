@@ -1,6 +1,9 @@
 package main
 
-import "os"
+import (
+	"os"
+	"strings"
+)
 
 // smallFiles writes the dataset mart, which has two partitions of two small files.
 func (s *scene) smallFiles() {
@@ -38,7 +41,7 @@ var _ = addAdvice(
 		s.wantSame(before, "mart")
 		s.wantNumFiles("mart", 2)
 	}},
-	advice{"unify after a new column", "writes them again with all columns", func(s *scene) {
+	advice{"unify after a new column", "rewrites the older files with all columns", func(s *scene) {
 		s.told(s.newColumn()).follow()
 		s.wantNewColumn()
 	}},
@@ -65,7 +68,7 @@ var _ = addAdvice(
 		m.followNamed("mart --out mart --shuffle-rows 7 " + m.options("--mode"))
 		s.wantSame(before, "mart")
 	}},
-	advice{"a damaged file", "--on-bad-file skip compacts its other files", func(s *scene) {
+	advice{"a damaged file", "--on-bad-file skip to compact its other files", func(s *scene) {
 		s.smallFiles()
 		before := s.view("mart")
 		const damaged, content = "mart/shop=0/damaged.parquet", "PAR1 and no footer"
@@ -77,6 +80,25 @@ var _ = addAdvice(
 		s.check(os.Remove(damaged))
 		s.wantSame(before, "mart")
 		s.wantNumFiles("mart", 2)
+	}},
+	advice{"a healthy file of another format", "--on-bad-file skip to compact the other files", func(s *scene) {
+		s.smallFiles()
+		before := s.view("mart")
+		const other = "mart/shop=0/z.csv"
+		s.write(other, "id\n1\n")
+		if r := s.must("compact mart --dry-run"); strings.Contains(r.stdout+r.stderr, "cannot be read") {
+			s.Errorf("a healthy file is called unreadable: %+v", r)
+		}
+		s.told("compact mart").again("--on-bad-file")
+		s.check(os.Remove(other))
+		s.wantSame(before, "mart")
+		s.wantNumFiles("mart", 2)
+	}},
+	advice{"other partitions in a compaction", "to change the partitions, use `sluice repartition`", func(s *scene) {
+		s.smallFiles()
+		before := s.view("mart")
+		s.told("repartition mart --out mart --mode compact --partition-by shop").againWith("--mode", "overwrite")
+		s.wantSame(before, "mart")
 	}},
 	advice{"Avro with the name of Parquet", "it is an Avro file, which `sluice repartition", func(s *scene) {
 		s.write("in/a.parquet", avroOfLongs(avroIDField, 1))

@@ -24,12 +24,13 @@ var readOnlyVerbs = []string{"plan", "verify", "status", "read", "get", "describ
 var notAdvice = []string{
 	// help
 	"sluice gen events --out landing", "let jobs run commands (sluice query --exec)",
-	"want INPUT and FILE", "`sluice repartition INPUT --out DIR` has the flag", "a table cannot be a single file",
+	"needs an INPUT and the FILE", "use this flag with `sluice repartition", "a table cannot be a single file",
 	"write directories without --single-file", "convert writes all rows to one file",
 	// another command has the feature
-	"`sluice convert` writes all rows to a file", "or use `sluice query`", "`sluice query` selects the fields",
-	"`sluice query` can copy a column", "`sluice query` computes other columns", "compute the column with `sluice query`",
-	"compute a column with `sluice query`",
+	"`sluice convert` writes all rows to a file", "use `sluice query` for that",
+	"or use `sluice query`", "`sluice query` selects the fields",
+	"`sluice query` can copy a column", "`sluice query` to compute other columns", "compute the column with `sluice query`",
+	"compute a column with `sluice query`", "`sluice query` computes other columns", "by a list with `sluice query`",
 	// commands that print rows
 	"is a device or a pipe",
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",

@@ -24,13 +24,13 @@ var _ = addAdvice(
 		"--type", "id BIGINT, sent at TIMESTAMP WITH TIME ZONE", "1|2024-01-02 02:00:00+00"),
 	readsText("version numbers", "if they are one number, use --type", "in.csv", "id,the v\n1,1.1\n2,1.10\n", "--type",
 		"id BIGINT, the v DOUBLE", "1|1.1", "2|1.1"),
-	readsText("a decimal comma", "with a separator of thousands; --decimal", "in.csv", "id;n\n1;1,234\n", "--decimal",
+	readsText("a decimal comma", "thousands separator; choose the decimal sign", "in.csv", "id;n\n1;1,234\n", "--decimal",
 		"id BIGINT, n DOUBLE", "1|1.234"),
-	readsText("a list of rows", "its only object is one row (--json-rows", "in.json",
+	readsText("a list of rows", "which becomes one row (use --json-rows", "in.json",
 		`{"id":1,"my items":[{"n":1},{"n":2}]}`, "--json-rows", "n BIGINT", "1", "2"),
 	readsText("JSON with the name of CSV", "it contains JSON and not CSV", "in.csv", `{"id":1,"n":2}`+"\n",
 		"--input-format", "id BIGINT, n BIGINT", "1|2"),
-	advice{"files with other columns", "--merge-schema reads them together", func(s *scene) {
+	advice{"files with other columns", "use --merge-schema to combine them", func(s *scene) {
 		s.parquet("in/a.parquet", "SELECT 1 AS id")
 		s.parquet("in/b.parquet", "SELECT 2 AS id, 'b' AS shop")
 		s.told("repartition in" + toNewMart).again("--merge-schema")

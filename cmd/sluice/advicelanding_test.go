@@ -17,7 +17,7 @@ func (s *scene) collected(job string) {
 }
 
 var _ = addAdvice(
-	advice{"a corrected file", "it was read before, and has other content now", func(s *scene) {
+	advice{"a corrected file", "it was read before, and its content has changed", func(s *scene) {
 		s.collected(collectByShop)
 		s.write("landing/a,1.csv", "id,shop\n1,it's\n4,c\n")
 		s.told(collectByShop + " --compact --on-bad-file skip").follow()

@@ -26,7 +26,7 @@ var _ = addAdvice(
 		s.must(line)
 		s.wantData("mart", "id BIGINT, my p INTEGER", "1|1", "2|NULL")
 	}},
-	advice{"the encoding delta", "use --format delta in its place", func(s *scene) {
+	advice{"the encoding delta", "use --format delta instead", func(s *scene) {
 		s.write("a.csv", "id\n1\n")
 		note := s.told("repartition a.csv --no-shuffle --out mart --delta")
 		s.check(os.RemoveAll("mart")) // the table needs a new output

@@ -3,7 +3,7 @@ package main
 const loadSecondDay = "repartition day.csv --partition-by day --out mart --mode overwrite --replace-where day=2"
 
 var _ = addAdvice(
-	advice{"stray rows of a replaced partition", "such rows out with --where", func(s *scene) {
+	advice{"stray rows of a replaced partition", "these rows out with --where", func(s *scene) {
 		s.write("all.csv", "id,day\n1,1\n2,2\n")
 		s.write("day.csv", "id,day\n3,2\n4,1\n")
 		s.must("repartition all.csv --partition-by day --out mart")

@@ -64,7 +64,7 @@ var _ = addAdvice(
 		m.from("use --new").again("--new")
 		s.wantData("mart", "id BIGINT", "1", "2")
 	}},
-	advice{"a duplicate", "--duplicates read reads it", func(s *scene) {
+	advice{"a duplicate", "really are new, use --duplicates read", func(s *scene) {
 		s.write("zone/1.csv", "id\n1\n")
 		s.must(fromZone + " --no-shuffle")
 		s.write("zone/2.csv", "id\n1\n")

@@ -54,7 +54,7 @@ Manual: docs/guides/convert.md`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("out") {
 				if len(args) == 0 || (len(args) == 1 && rows.command == "") {
-					return usagef("want INPUT and FILE, as in `sluice convert sales.csv sales.parquet`")
+					return usagef("convert needs an INPUT and the FILE to write, as in `sluice convert sales.csv sales.parquet`")
 				}
 				if err := c.Flags().Set("out", args[len(args)-1]); err != nil {
 					return err

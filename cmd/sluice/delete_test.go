@@ -131,12 +131,12 @@ func TestMistakesAboutKeysAreNamed(t *testing.T) {
 		"delete mart":                                "--where: a delete needs a condition",
 		"delete mart --where ' '":                    "--where is empty",
 		"delete mart --matching '' --where 'id = 1'": "--matching is empty",
-		"delete mart --matching a --where 'id = 1'":  "--matching: a delete has a condition or a file",
+		"delete mart --matching a --where 'id = 1'":  "--matching: a delete takes either a condition",
 		"delete mart --keys people.csv":              "did you mean --matching?",
 		"delete db.events --where 'id = 1'":          "give --catalog",
 		"delete - --matching -":                      "name the dataset",
 		"submit -f job.yaml":                         "matching - is standard input",
-		"compact mart --newest-by ts":                "--newest-by: it chooses among the rows of one key",
+		"compact mart --newest-by ts":                "--newest-by: this option decides which row to keep",
 		"compact mart --dedupe id":                   "did you mean --unique-by?",
 		"upsert landing mart":                        "--mode upsert --unique-by",
 		"dedupe mart":                                "sluice compact DIR --unique-by",
@@ -198,7 +198,7 @@ func TestRowsWithKeysAreNotReadFromThePipe(t *testing.T) {
 func TestErrorsOfKeysNameOnlyFlagsOfDelete(t *testing.T) {
 	s := orderScene(t)
 	for _, c := range []struct{ file, text, end string }{
-		{"type.csv", "id\n1\nfoo\n", "the column is bigint; correct the record"},
+		{"type.csv", "id\n1\nfoo\n", "the column has the type bigint; correct the record"},
 		{"fields.csv", "id,type\n1,a\n2,b,3,4\n", "has 4 fields instead of 2; correct the record"},
 		{"cut.ndjson", "{\"id\":1}\n{\"id\":\n", "of the line; correct the record"},
 		{"encoding.csv", "id\n\xff\xfe1\n", "other likely encodings are koi8-r, windows-1252"},

@@ -183,7 +183,8 @@ func flagError(c *cobra.Command, err error) error {
 
 func unknownFlag(c *cobra.Command, name string) error {
 	if c.Name() == "convert" && slices.Contains(ofDirectories, name) {
-		return usagef("unknown flag --%s: convert writes one file; `sluice repartition INPUT --out DIR` has the flag", name)
+		return usagef("unknown flag --%s: convert writes one file; for a directory of files, use this flag with `sluice "+
+			"repartition INPUT --out DIR`", name)
 	}
 	if advice := ofRepartition(c, name); advice != "" {
 		return usagef("`%s` has no --%s: %s", c.CommandPath(), name, advice)
@@ -244,7 +245,7 @@ func verbOf(c *cobra.Command) string { return strings.TrimPrefix(c.CommandPath()
 // noArgs returns an error if there are arguments.
 func noArgs(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usagef("%s has no arguments, and the command line has %q", verbOf(c), args[0])
+		return usagef("%s takes no arguments, but got %q", verbOf(c), args[0])
 	}
 	return nil
 }

@@ -178,7 +178,7 @@ func TestANoteNamesValuesThatBecomeText(t *testing.T) {
 		args[0] = filepath.Join(dir, args[0])
 		r := sluice(t, append([]string{"convert", in}, args...)...)
 		text := strings.Join(strings.Fields(r.stdout+r.stderr), " ")
-		if r.code != 0 || strings.Count(text, "keeps the kind of each value") != want {
+		if r.code != 0 || strings.Count(text, "to keep them as JSON values") != want {
 			t.Errorf("%s: got exit code %d and %s; want %d notes", options, r.code, text, want)
 		}
 	}

@@ -74,7 +74,7 @@ func TestHomeDirectory(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for file, want := range map[string]string{"all.yaml": "one of out " + home + " and input",
+	for file, want := range map[string]string{"all.yaml": "output " + home + " and input",
 		"null.yaml": "a ~ alone needs quotes"} {
 		if r := sluice(t, "run", "-f", file); r.code != 2 || !strings.Contains(r.stderr, want) {
 			t.Errorf("%s: exit %d: %s", file, r.code, r.stderr)

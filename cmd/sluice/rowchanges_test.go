@@ -186,7 +186,7 @@ func TestMistakesWithKeysAreNamed(t *testing.T) {
 		s.refused("compact mart --unique-by id --newest-by tss", exitUsage, "--newest-by", `"tss"`)
 		s.refused("delete marts --where 'id = 1'", exitUsage, "marts")
 		s.must("convert batch.csv one.parquet")
-		s.refused("delete one.parquet --where 'id = 1'", exitUsage, "is one file")
+		s.refused("delete one.parquet --where 'id = 1'", exitUsage, "is a single file")
 		for range 2 { // the second job adds nothing
 			s.wantSaid(s.must("repartition landing --out mart --mode append --key id"), "--unique-by id", true)
 		}
@@ -316,7 +316,7 @@ func TestDoubtfulKeysAndNamesGetWarnings(t *testing.T) {
 	s.wantSaid(s.must("delete mart --matching padded.csv"), "a directory has the value 01", true)
 	s.write("some.csv", "id\n2\n8\n9\n9\n")
 	r := s.must("delete mart --matching some.csv")
-	s.wantSaid(r, "no row has 2 keys", true)
+	s.wantSaid(r, "no row for 2 keys", true)
 	s.wantSaid(r, "2024-01-31.parquet, gets a UUID", true)
 }
 

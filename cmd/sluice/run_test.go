@@ -154,7 +154,7 @@ func TestARefusedAppendNamesAnOptionThatWorks(t *testing.T) {
 	must(t, repartition("monday.csv", "lake")...)
 	r := sluice(t, repartition("tuesday.csv", "lake")...)
 	if r.code != exitFailed || !strings.Contains(r.stderr, `line 2, column "price"`) ||
-		!strings.Contains(r.stderr, "use --widen,") {
+		!strings.Contains(r.stderr, "use --widen to") {
 		t.Fatalf("got %+v, want a failure that names the line, the column and --widen", r)
 	}
 	out := must(t, append(repartition("tuesday.csv", "lake"), "--widen")...)

@@ -31,7 +31,7 @@ func TestAStoredTypeLetsNoUpsertEraseAColumn(t *testing.T) {
 	if got.code != exitUsage {
 		t.Errorf("got the exit code %d, want a refusal of the batch without ts", got.code)
 	}
-	s.wantSaid(got, "would erase its values", true)
+	s.wantSaid(got, "would erase the stored values", true)
 	s.wantChanges(line+" --type ts=timestamp", "", [4]int64{0, 1, 0, 0})
 }
 

@@ -125,7 +125,7 @@ func TestOtherMissingColumnsOfATableAreNull(t *testing.T) {
 	s := newTableScene(t)
 	s.write("first.csv", "id,ts,ts_day,pay_day\n1,2024-05-01 10:00:00,2024-05-01,2024-05-01\n")
 	s.must("repartition first.csv --out lake --format delta --partition-by pay_day")
-	s.wantNotes("repartition 2.csv --out lake --mode append", "missing in the input: ts_day, pay_day")
+	s.wantNotes("repartition 2.csv --out lake --mode append", "the input lacks ts_day, pay_day")
 	s.wantDelta("lake", firstOfMay+"|2024-05-01", "2|2024-05-02 23:30:00|NULL|NULL")
 }
 
@@ -181,7 +181,7 @@ func TestANoteNamesTheColumnsThatNeedColumnMapping(t *testing.T) {
 	s.wantNotes("repartition 1.ndjson --out lake --format delta",
 		`column "Order ID", "s.x=", "l.element.(" has...SET TBLPROPERTIES`)
 	s.wantNotes("repartition 1.ndjson --out lake --mode append")
-	s.wantNotes("repartition 2.ndjson --out lake --mode append --merge-schema", "gets the column", "missing in the input",
+	s.wantNotes("repartition 2.ndjson --out lake --mode append --merge-schema", "gets the column", "the input lacks",
 		`column "s.{", ",", ";", "}", ")", "a\tb", "a\nb" has`)
 	s.wantNotes("repartition 1.ndjson --out-table db.t --catalog " + icebergtest.NewCatalog(t).URI)
 }

@@ -51,12 +51,13 @@ func checkTables(s *model.JobSpec) error {
 			advice = "give a name such as db.events in place of the directory"
 		}
 		return &model.SpecError{Field: "catalog",
-			Problem: "the job names no table in it: " + advice + ", or remove the option; a Delta table needs none"}
+			Problem: "the job uses no table of this catalog: " + advice + ", or remove the option; Delta tables need no " +
+				"catalog"}
 	}
 	for _, path := range named {
 		if s.Catalog == "" && isMissing(path) {
-			return &model.SpecError{Field: "catalog", Problem: path + " is an Iceberg table, and its catalog is missing: " +
-				"give its URI, or its name in .pyiceberg.yaml"}
+			return &model.SpecError{Field: "catalog", Problem: path + " is an Iceberg table, so it needs a catalog: give " +
+				"the URI of the catalog, or the name that it has in .pyiceberg.yaml"}
 		}
 	}
 	return nil

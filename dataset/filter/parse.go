@@ -334,7 +334,7 @@ func (p *parser) operator() string {
 		op = "="
 	}
 	if op == "(" && p.next.kind == tokenSign {
-		p.fail("a condition cannot call a function on a column, but `sluice query` can: a comparison is expected")
+		p.fail("a condition cannot call a function on a column (use `sluice query` for that): a comparison is expected")
 	}
 	if _, ok := flipped[op]; !ok || p.next.kind != tokenSign {
 		p.fail("a comparison (=, <>, <, <=, >, >=, IN, BETWEEN, LIKE, IS NULL) is expected")

@@ -132,7 +132,8 @@ func findOutput(fsys vfs.FS, out string) (_, absent string, _ error) {
 		case err != nil:
 			return "", "", outputError(out, err)
 		case !info.IsDir():
-			return "", "", model.Failf(model.ReasonConflict, "output %s: %s is a file, not a directory", out, dir)
+			return "", "", model.Failf(model.ReasonConflict, "output %s: %s is a file, not a directory: choose another --out",
+				out, dir)
 		default:
 			return out, absent, nil
 		}

@@ -29,7 +29,8 @@ func Admit(mode model.Mode, out string, old []layout.OldFile) (nothing string, e
 	switch {
 	case len(old) > 0 && mode == model.ModeError:
 		return "", model.Failf(model.ReasonConflict,
-			"output %s is not empty (%s, such as %s): choose another --out, or use --mode to append to them or replace them",
+			"output %s is not empty (%s, such as %s): choose another --out, add to these files with --mode append, or "+
+				"replace them with --mode overwrite",
 			out, model.NumberOf(int64(len(old)), "file"), old[0].Path)
 	case len(old) > 0 && mode == model.ModeIgnore:
 		return NothingToIgnore, nil

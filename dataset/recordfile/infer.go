@@ -158,7 +158,7 @@ func (s *arrowSchemas) commonType(ctx context.Context, c *arrowColumn, own arrow
 	if dt, err = s.withoutBlanks(ctx, c, own, at, dt); err != nil {
 		return nil, err
 	}
-	advice := "--merge-schema reads them together"
+	advice := "use --merge-schema to combine them"
 	switch {
 	case dt == nil && arrow.IsNested(own.ID()):
 		advice = "no type can store the values of both: convert one of the files"

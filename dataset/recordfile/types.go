@@ -71,7 +71,7 @@ func (r *Reader) typesOf(err error) error {
 		return model.Failf(model.ReasonInput, "%w; the column has numbers in %s: %s", bad, r.output, advice)
 	}
 	f := model.Failf(model.ReasonInput,
-		"%w; the types are those of the files in %s: correct the record, or %s, or %s",
+		"%w; new rows must fit the columns of %s: correct the record, or %s, or %s",
 		bad, r.output, record.RescueAdvice, advice)
 	if r.wider {
 		f.Type = wider
@@ -86,7 +86,7 @@ func (r *Reader) timeAdvice(column arrow.Field, bad *record.BadRecord) string {
 		return ""
 	}
 	if options := patternOptions(column, bad, r.output == ""); options != "" {
-		return "it is read with " + options
+		return "read it with " + options
 	}
 	if _, err := textvalue.ParseFloat64([]byte(bad.Text)); err != nil {
 		return ""
@@ -151,7 +151,7 @@ func (r *Reader) needsType(err error, bad *record.BadRecord) error {
 		return err
 	}
 	f := model.Failf(model.ReasonInput,
-		"%w; it is not like the values of the sample: use --type %s, or correct the record, or %s", bad,
+		"%w; Sluice chose that type from a sample of the rows: use --type %s, or correct the record, or %s", bad,
 		quote.Always(needed), record.RescueAdvice)
 	if column, _ := model.CutType(needed); slices.Contains(r.fixed, column) {
 		f = model.Failf(model.ReasonInput, "%w; correct the record, or use --type %s, or %s", bad, quote.Always(needed),

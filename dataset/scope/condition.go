@@ -105,7 +105,7 @@ func (c Columns) Condition(option, where string) (*layout.Condition, error) {
 	}
 	for _, name := range expr.Columns() {
 		if !slices.Contains(names, name) {
-			return nil, model.Failf(model.ReasonUser, "%s: the job replaces whole partitions, and %q is no partition "+
+			return nil, model.Failf(model.ReasonUser, "%s: the job replaces whole partitions, and %q is not a partition "+
 				"column: use %s", option, name, strings.Join(names, " or "))
 		}
 	}

@@ -47,5 +47,5 @@ func DocumentNotes(documents []string) model.Notes {
 		return nil
 	}
 	return model.Notes{model.CodeFileLeftOut.Note(
-		"left unchanged, because by the name it is no Parquet file: " + model.NameSome(documents))}
+		"these files are left unchanged, because their names show that they are not Parquet files: " + model.NameSome(documents))}
 }

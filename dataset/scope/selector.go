@@ -186,7 +186,7 @@ func (s *Selector) Strays(rows map[string]int64) error {
 	for _, n := range rows {
 		sum += n
 	}
-	return model.Failf(model.ReasonUser, "the job has %s for partitions that --replace-where does not select (%s): leave "+
-		"such rows out with --where, or in the query, and append them with another job%s",
+	return model.Failf(model.ReasonUser, "the job has %s for partitions that --replace-where does not select (%s): "+
+		"filter these rows out with --where or in the query, and append them in a separate job%s",
 		model.NumberOf(sum, "row"), model.NameSome(slices.Sorted(maps.Keys(rows))), s.adviceOnTimes())
 }

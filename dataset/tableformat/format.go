@@ -57,7 +57,7 @@ var descriptions = [numFormats]description{
 	None: {name: "no table"},
 	Delta: {name: "a Delta table", log: "_delta_log", list: "log",
 		compaction: "run `sluice compact` on the directory of the table, with --where for some partitions",
-		access:     "give the directory of the table, alone"},
+		access:     "give only the directory of the table itself"},
 	Iceberg: {name: "an Iceberg table", log: "metadata", list: "log", internal: []string{"metadata"},
 		compaction: "run `sluice compact NAMESPACE.TABLE --catalog CATALOG`",
 		access:     "give --catalog, and the table as table:NAMESPACE.TABLE",

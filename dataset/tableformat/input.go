@@ -161,8 +161,8 @@ func (in Input) refuse(tables []Table) error {
 		if t.Format != Sink && t.Format != Hive {
 			d := &descriptions[t.Format]
 			return model.Failf(model.ReasonUser,
-				"input %s %s: only its %s can show which files are current, the others hold deleted or replaced rows; "+
-					"%s%s, or read all files regardless with --plain-files", in.of(t), t, d.list,
+				"input %s %s: only its %s can show which files are current, and other files may hold deleted or replaced rows; "+
+					"%s%s, or read the files anyway with --plain-files", in.of(t), t, d.list,
 				cmp.Or(d.access, "read the table with a program that knows the format"), d.reading)
 		}
 	}

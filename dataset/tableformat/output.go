@@ -107,14 +107,15 @@ func (o Output) refuse(t Table, dirs []string) error {
 			o.Dir, belongs(t, dirs), d.list, d.compaction)
 	}
 	if o.Mode == model.ModeDelete {
-		return model.Failf(model.ReasonUser, "%s %s: files that are added or removed without its %s damage it; "+
-			"remove the rows with a program that writes such tables", o.Dir, belongs(t, dirs), d.list)
+		return model.Failf(model.ReasonUser, "%s %s: adding or removing files without updating its %s would damage the "+
+			"table; remove the rows with a program that writes such tables", o.Dir, belongs(t, dirs), d.list)
 	}
 	advice := "choose another --out"
 	if d.access != "" {
 		advice += ", or " + d.access
 	}
-	return model.Failf(model.ReasonUser, "output %s %s: files that are added or removed without its %s damage it; %s",
+	return model.Failf(model.ReasonUser, "output %s %s: adding or removing files without updating its %s would damage "+
+		"the table; %s",
 		o.Dir, belongs(t, dirs), d.list, advice)
 }
 

@@ -179,7 +179,7 @@ func textTicks(t declared.Time, want declared.Unit, a *declared.Asked) func(v []
 			column.Name = t.Leaf.Name()
 		}
 		if options := column.WithPattern(string(v)); options != "" {
-			return 0, fmt.Errorf("%w; it is read with %s", err, options)
+			return 0, fmt.Errorf("%w; read it with %s", err, options)
 		}
 		if _, notNumber := textvalue.ParseFloat64(v); notNumber == nil && t.Step == 0 {
 			return 0, errors.New("is a number without a unit: " + declared.UnitAdvice(t.Option, want, string(v)))

@@ -136,14 +136,14 @@ func sameColumns(a, b *schema.Schema, compare func(a, b schema.Node) *pq.Mismatc
 	ra, rb := a.Root(), b.Root()
 	for i := range rb.NumFields() {
 		if n := rb.Field(i); ra.FieldIndexByName(n.Name()) < 0 {
-			return &pq.Mismatch{Column: n.Name(), A: "nothing", B: pq.Describe(n)}
+			return &pq.Mismatch{Column: n.Name(), A: "missing", B: pq.Describe(n)}
 		}
 	}
 	for i := range ra.NumFields() {
 		n := ra.Field(i)
 		k := rb.FieldIndexByName(n.Name())
 		if k < 0 {
-			return &pq.Mismatch{Column: n.Name(), A: pq.Describe(n), B: "nothing"}
+			return &pq.Mismatch{Column: n.Name(), A: pq.Describe(n), B: "missing"}
 		}
 		if m := compare(n, rb.Field(k)); m != nil {
 			return m

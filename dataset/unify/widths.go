@@ -64,6 +64,7 @@ func (t leafType) node(name string, rep parquet.Repetition, id int32) (schema.No
 
 // WidthNote returns the note about columns with wider numbers. Each is given as a value of the option type.
 func WidthNote(columns []string) model.Note {
-	return model.CodeColumnType.Notef("the files differ in the width of numbers, which are read with the wider type: %s",
+	return model.CodeColumnType.Notef("the files store some numbers in different ways, so Sluice reads them with a "+
+		"type that holds every value: %s",
 		model.NameSome(columns))
 }

@@ -18,7 +18,7 @@ import (
 
 // advised finds the options in a note, with all values that it names for them.
 var (
-	advised = regexp.MustCompile(`--[a-z-]+( or)? ('[^']*'|[^ ;]+)((, | or )'[^']*')*`)
+	advised = regexp.MustCompile(`--[a-z-]+( or)? ('[^']*'|[^ ;]+)(( \(for [^)]*\))?(, | or )'[^']*')*`)
 	quoted  = regexp.MustCompile(`'[^']*'`)
 )
 
@@ -73,16 +73,16 @@ func TestAdviceReadsTheFile(t *testing.T) {
 			map[string]string{"--timestamp-format d/M/yyyy[ H:mm[:ss]]": "2024-04-03T10:00:00",
 				"--timestamp-format M/d/yyyy[ H:mm[:ss]]": "2024-03-04T10:00:00"}},
 		{"short years", "11/6/18", "11/6/18",
-			map[string]string{"--date-format d/M/yy[ H:mm[:ss]]": "2018-06-11", "--date-format M/d/yy[ H:mm[:ss]]": "2018-11-06",
-				"--date-format yy/M/d[ H:mm[:ss]]": "2011-06-18"}},
+			map[string]string{"--date-format d/M/yy": "2018-06-11", "--date-format M/d/yy": "2018-11-06",
+				"--date-format yy/M/d": "2011-06-18"}},
 		{"short years before 2000", "11/6/98", "11/6/98",
-			map[string]string{"--date-format d/M/RR[ H:mm[:ss]]": "1998-06-11",
-				"--date-format M/d/RR[ H:mm[:ss]]": "1998-11-06"}},
+			map[string]string{"--date-format d/M/RR": "1998-06-11",
+				"--date-format M/d/RR": "1998-11-06"}},
 		{"one order of short years", "31-12-98|05-06-24", "1998-12-31|2024-06-05", nil},
 		{"days without zeros", "2014-10-1|2014-10-12", "2014-10-01|2014-10-12", nil},
 		{"two orders", "03/04/2024", "03/04/2024",
-			map[string]string{"--date-format d/M/yyyy[ H:mm[:ss]]": "2024-04-03",
-				"--date-format M/d/yyyy[ H:mm[:ss]]": "2024-03-04"}},
+			map[string]string{"--date-format d/M/yyyy": "2024-04-03",
+				"--date-format M/d/yyyy": "2024-03-04"}},
 	} {
 		text := "id\tv\n1\t" + strings.ReplaceAll(c.values, "|", "\n1\t") + "\n"
 		read := func(o Options, typ string) (string, []string) {

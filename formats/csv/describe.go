@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -55,13 +56,13 @@ func (s *sample) words() (w []string) {
 	d := &s.dialect
 	say := func(format string, a ...any) { w = append(w, fmt.Sprintf(format, a...)) }
 	if d.Encoding != "" && s.found.Guess {
-		say("read as %s because of its letters (--encoding names another encoding)",
+		say("read as %s, guessed from its characters (use --encoding if that is wrong)",
 			strings.Replace(d.Encoding, "windows", "Windows", 1))
 	} else if d.Encoding != "" && s.options.Encoding == "" {
 		say("encoding %s", strings.ToUpper(d.Encoding))
 	}
 	if s.layout.drawn {
-		say("a table as in Markdown or of psql, whose lines of dashes are left out (--csv-comment)")
+		say("read as a Markdown or psql table, without its lines of dashes (--csv-comment)")
 		return append(w, s.columnWords()...)
 	}
 	switch {
@@ -77,12 +78,12 @@ func (s *sample) words() (w []string) {
 	case s.layout.log:
 		say("a log with %s between its fields", map[string]string{" ": "spaces", "\t": "tabs"}[d.Delimiter])
 	case d.Delimiter != "" && d.Delimiter != NoDelimiter:
-		say("delimiter %s", shown(d.Delimiter))
+		say("the delimiter is %s", shown(d.Delimiter))
 	}
 	switch {
 	case s.layout.log, s.layout.undivided:
 	case d.Quote == NoQuote:
-		say("quotes are text")
+		say("quotes are read as ordinary characters")
 	case d.Quote != "" && d.Quote != `"`:
 		say("quote %s", d.Quote)
 	}
@@ -114,15 +115,17 @@ func (s *sample) words() (w []string) {
 	case s.layout.sep:
 		say("the line sep= names the delimiter")
 	case d.SkipLines == 1:
-		say("the first line is not part of the table (--csv-skip-lines)")
+		say("the first line is skipped, because it is not part of the table (--csv-skip-lines)")
 	case d.SkipLines > 1:
-		say("the first %d lines are not part of the table (--csv-skip-lines)", d.SkipLines)
+		say("the first %d lines are skipped, because they are not part of the table (--csv-skip-lines)", d.SkipLines)
 	}
 	switch s.role {
 	case firstNames:
-		say("the first line is the header, although %q can be a value (--csv-no-header if it is data)", s.dataExample)
+		say("the first line is the header, although %q looks like a value (use --csv-no-header if the line is data)",
+			s.dataExample)
 	case firstData:
-		say("no header, as %q in the first line is like the values below it (--csv-header if it is one)", s.dataExample)
+		say("no header, because %q in the first line looks like the values below it (use --csv-header if the line is a "+
+			"header)", s.dataExample)
 	}
 	if len(d.Null) > 0 {
 		say("%s is null", cmp.Or(slices.Concat(d.Null, []string{"the empty text"})...))
@@ -137,7 +140,7 @@ func (s *sample) words() (w []string) {
 		}
 		name := string(s.firstFields[i].name(s.options.Trim == TrimNone))
 		if name != "" && n != s.options.Renames.Of(name) && n != s.options.Renames.In([]string{name}).Of(name) {
-			say("the name %q occurs twice, the column is %q", name, n)
+			say("the name %q occurs twice, so one of the columns is renamed to %q", name, n)
 		}
 		if name != string(s.firstFields[i].text) {
 			spaced = append(spaced, n)
@@ -171,14 +174,14 @@ func (s *sample) columnWords() (w []string) {
 		case c.Decimal == ".":
 			add("numbers as in spreadsheets (1,234.50 or (5))", name, "--decimal")
 		case c.Date != "":
-			add("dates as "+c.Date+shortYears(c.Date), name, "--date-format")
+			add("dates like "+textvalue.Example(c.Date, false)+shortYears(c.Date), name, "--date-format")
 		case c.Timestamp != "":
-			add("times as "+c.Timestamp+shortYears(c.Timestamp), name, "--timestamp-format")
+			add("times like "+textvalue.Example(c.Timestamp, true)+shortYears(c.Timestamp), name, "--timestamp-format")
 		case c.True != "":
 			add("booleans as "+c.True+"/"+c.False, name, "--csv-boolean")
 		}
 		for _, n := range c.Null {
-			add(fmt.Sprintf("%q is null", n), name, "--csv-null")
+			add(fmt.Sprintf("%q is read as null", n), name, "--csv-null")
 		}
 	}
 	for i, text := range w {
@@ -196,11 +199,8 @@ func shortYears(pattern string) string {
 }
 
 func shown(delimiter string) string {
-	switch delimiter {
-	case "\t":
-		return "tab"
-	case ",", ";", "|":
-		return delimiter
+	if delimiter == "\t" {
+		return "a tab"
 	}
 	return fmt.Sprintf("%q", delimiter)
 }

@@ -64,7 +64,7 @@ func TestInfer(t *testing.T) {
 		want  string
 	}{
 		{[]string{"a,b\n", "a,c\n"},
-			`1.csv: its columns are "a", "c", but those of 0.csv are "a", "b"; join them by name with --merge-schema`},
+			`1.csv: its columns are "a", "c", but the columns of 0.csv are "a", "b"; use --merge-schema`},
 		{[]string{""}, "no column was found in 0.csv"}, {nil, "no column was found in no file"},
 		{[]string{"{\"a\":1}\n{\"a\":2}\n"}, "0.csv: it contains JSON and not CSV: use --input-format ndjson"},
 		{[]string{"PK\x03\x04"}, "0.csv: its zip archive is damaged"},

@@ -140,7 +140,7 @@ func (j *joiner) result(files []record.Source) (textinfer.Result, error) {
 	out.Found = append(j.layouts.describe(), textinfer.Spellings(out.Schema)...)
 	if out.Schema.NumFields() == 0 && !j.dialectOnly {
 		return out, model.Failf(model.ReasonInput,
-			"no column was found in %s: there is no text; check the export, or name the columns with --schema", named(files))
+			"no column was found in %s: the input is empty; check the export, or name the columns with --schema", named(files))
 	}
 	forms, notes, err := j.reading.Forms()
 	if err != nil {
@@ -199,6 +199,7 @@ func (s *sample) sameColumns(file string, want []string, o Options) error {
 	if same {
 		return nil
 	}
-	return fmt.Errorf("its columns are %s, but those of %s are %s; join them by name with --merge-schema, or give a schema with --schema, or leave files out with --exclude",
+	return fmt.Errorf("its columns are %s, but the columns of %s are %s; use --merge-schema to combine the files by "+
+		"column name, or give a schema with --schema, or leave files out with --exclude",
 		quoteAll(s.names), file, quoteAll(want))
 }

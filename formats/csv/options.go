@@ -275,7 +275,8 @@ func oneByte(name, s string, otherwise byte) (byte, error) {
 	case s == "":
 		return otherwise, nil
 	case len(s) > 1 || s[0] >= 0x80 || slices.Contains([]byte{'\n', '\r', 0}, s[0]):
-		return 0, fmt.Errorf("the %s of CSV is %q: want one ASCII character that is no line end, or \\t for a tab", name, s)
+		return 0, fmt.Errorf("the %s of CSV is %q: give one ASCII character other than a line break, or \\t for a tab",
+			name, s)
 	}
 	return s[0], nil
 }

@@ -305,7 +305,7 @@ func (r *Reader) row(n int) error {
 		problem = problemOpen
 	}
 	if problem == "" && len(r.fields) != len(r.places) && !r.padded() {
-		problem = fmt.Sprintf("has %d fields instead of %d", len(r.fields), len(r.places))
+		problem = fmt.Sprintf("has %s instead of %d", model.NumberOf(int64(len(r.fields)), "field"), len(r.places))
 		if r.set.comment == 0 && len(r.rec) > 0 && r.rec[0] == '#' {
 			problem += " (--csv-comment '#' leaves out comments)"
 		}
@@ -437,7 +437,7 @@ func (r *Reader) value(f *field, c int) error {
 		col.build.AppendNull()
 		return nil
 	}
-	return fmt.Errorf("%w: the column is %s", err, sqltype.Name(col.Type))
+	return fmt.Errorf("%w: the column has the type %s", err, sqltype.Name(col.Type))
 }
 
 // missing reports whether a text that is no value of the column's type means null: spaces, and the words that were

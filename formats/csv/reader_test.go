@@ -102,10 +102,10 @@ func TestErrorsNameThePlaceAndSayWhatToDo(t *testing.T) {
 		want       string
 	}{
 		{"value", "a,b\n1,x\n\"multi\nline\",y\n", Options{}, "a int, b string",
-			`x.csv: line 3, column "a" (field 1): "multi\nline" is not a number: the column is int; correct the record, or give the column another type with --schema, or use --on-bad-record rescue`},
+			`x.csv: line 3, column "a" (field 1): "multi\nline" is not a number: the column has the type int; correct the record, or give the column another type with --schema, or use --on-bad-record rescue`},
 		{"value after line ends in quotes", "a,b\n\"1\",\"\n\n\"\n2,\nx,\n", Options{}, "a int, b string",
 			`line 6, column "a"`},
-		{"too few", "a,b\n1\n", Options{}, "a int, b string", `x.csv: line 2: "1" has 1 fields instead of 2`},
+		{"too few", "a,b\n1\n", Options{}, "a int, b string", `x.csv: line 2: "1" has 1 field instead of 2`},
 		{"too many", "a,b\n1,2,3\n", Options{}, "a int, b string", `"1,2,3" has 3 fields instead of 2`},
 		{"tail", "a,b\n\"1\"x,2\n", Options{}, "a int, b string", "has text after a closing quote"},
 		{"open", "a,b\n1,\"2\n3,4\n", Options{}, "a int, b string",
@@ -114,7 +114,7 @@ func TestErrorsNameThePlaceAndSayWhatToDo(t *testing.T) {
 			"x.csv: line 2: \"1,\\\"2\" has a quote that is not closed"},
 		{"UTF-8", "a,b\n1,caf\xe9\n", Options{}, "a int, b string",
 			"is not UTF-8 (if the whole file is not, --encoding names its encoding, such as windows-1252): " +
-				"the column is string"},
+				"the column has the type string"},
 		{"null", "a,b\n1,\n", Options{}, "a int, b string not null",
 			`column "b" (field 2): means null, but the column is not nullable`},
 		{"lacking", "a,b\n1,2\n", Options{}, "a int, c string", `x.csv: its header lacks "c"; the header is "a", "b"`},
@@ -169,7 +169,7 @@ func TestBadRecordsAreSkippedOrMadeNullAndCounted(t *testing.T) {
 				t.Fatalf("%s: got %q, %v; want %q", c.policy, rows, err, c.want)
 			}
 			if len(counts.First) != 5 ||
-				counts.First[0].Error() != `x.csv: line 3, column "a" (field 1): "bad" is not a number: the column is int` {
+				counts.First[0].Error() != `x.csv: line 3, column "a" (field 1): "bad" is not a number: the column has the type int` {
 				t.Errorf("%s: the first bad records are %v", c.policy, counts.First)
 			}
 			counts.First = nil

@@ -150,7 +150,7 @@ func TestRowsInAnObject(t *testing.T) {
 		page[:len(page)-1]:                 "no closing brace",
 		page[:len(page)-19]:                "no closing brace",
 		page[:len(page)-20]:                "no closing bracket",
-		`{"count":x,"results":[{"id":1}]}`: "is no JSON",
+		`{"count":x,"results":[{"id":1}]}`: "is not valid JSON",
 	} {
 		if got, err := inferred(t, text, Options{Rows: "results"}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
@@ -196,7 +196,7 @@ func TestNotesAboutArrangements(t *testing.T) {
 		`{"count":1,"results":[{"id":1}]}` + "\n" + `{"count":1,"rows":[{"id":2}]}`: "",
 		`{"2023":{"x":1},"id":1}`:                         "",
 		`{"columns":["a"],"data":[[1]]}`:                  "",
-		`{"name":"x","my rows":[{"id":1}]}`:               `its only object is one row (--json-rows 'my rows' reads the objects of the list "my rows" as rows)`,
+		`{"name":"x","my rows":[{"id":1}]}`:               `the file holds a single object, which becomes one row (use --json-rows 'my rows' to get a row for each object in its list "my rows")`,
 		`{"name":"x","a":[{"id":1}],"b":[{"id":1}]}`:      "",
 		`{"name":"x","a":[{"id":1}]}` + "\n" + `{"a":[]}`: "",
 		`{"a":[{"id":1}]}` + "\n" + `{"a":[]}`:            "",
@@ -287,9 +287,9 @@ func TestPartsOfObjectsAreNoRecords(t *testing.T) {
 func TestDamagedArrangementsAreErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		`[{"id":1},{"id":2}`:               "no closing bracket",
-		`[{"id":1},{"id":2`:                "is no JSON",
-		"[{\"id\":1},\n{\"id\":x},{}]":     "'x' stands where a value should",
-		"{\n\"id\":1\n}\n{\n\"id\":1,,\n}": "is no JSON",
+		`[{"id":1},{"id":2`:                "is not valid JSON",
+		"[{\"id\":1},\n{\"id\":x},{}]":     "found 'x' where a value is expected",
+		"{\n\"id\":1\n}\n{\n\"id\":1,,\n}": "is not valid JSON",
 	} {
 		if got, err := inferred(t, text, Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)

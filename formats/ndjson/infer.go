@@ -144,7 +144,8 @@ func (f *findings) words(o *Options) string {
 	case f.frameIsRow:
 		w = append(w, `its only object is one row (if it is a whole DataFrame of pandas, write it with to_json(orient="records", lines=True))`)
 	case f.rows != "" && !f.pages:
-		w = append(w, fmt.Sprintf("its only object is one row (--json-rows %s reads the objects of the list %q as rows)",
+		w = append(w, fmt.Sprintf("the file holds a single object, which becomes one row (use --json-rows %s to get a "+
+			"row for each object in its list %q)",
 			quote.Word(f.rows), f.rows))
 	case f.dialect.JSON == model.JSONArray && f.noBrackets:
 		w = append(w, "objects with commas between them")

@@ -37,8 +37,8 @@ func TestInfer(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{"": "no object with a field", "{}\n[]": "no object with a field",
-		"[1,\n2]":    "line 1 is no JSON: it ends where a value should stand",
-		"{\"a\":1,}": "line 1 is no JSON: '}' stands where a string should at byte 8", "PAR1": "it looks like Parquet"} {
+		"[1,\n2]":    "line 1 is not valid JSON: it ends where a value is expected",
+		"{\"a\":1,}": "line 1 is not valid JSON: found '}' where a string is expected at byte 8", "PAR1": "it looks like Parquet"} {
 		if got, err := Infer(context.Background(), []record.Source{recordtest.Source("x", []byte(text))}, Options{},
 			textinfer.Limits{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %+v, %v; want an error with %q", text, got, err, want)

@@ -41,7 +41,7 @@ func (e *syntaxError) Error() string {
 	if e.lacksList != "" {
 		return fmt.Sprintf("has no list %q, which contains the rows (--json-rows)", e.lacksList)
 	}
-	return fmt.Sprintf("is no JSON: %s at byte %d of the line", e.why, e.at+1)
+	return fmt.Sprintf("is not valid JSON: %s at byte %d of the line", e.why, e.at+1)
 }
 
 func (s *scanner) errorf(format string, a ...any) error {
@@ -51,10 +51,10 @@ func (s *scanner) errorf(format string, a ...any) error {
 // unexpected is the error of a character at a position where want is required.
 func (s *scanner) unexpected(want string) error {
 	if s.i >= len(s.b) {
-		return s.errorf("it ends where %s should stand", want)
+		return s.errorf("it ends where %s is expected", want)
 	}
 	r, _ := utf8.DecodeRune(s.b[s.i:])
-	return s.errorf("%q stands where %s should", r, want)
+	return s.errorf("found %q where %s is expected", r, want)
 }
 
 // peek skips space and returns the next byte, 0 at the end.

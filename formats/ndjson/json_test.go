@@ -51,14 +51,14 @@ func FuzzScannerAgreesWithEncodingJSON(f *testing.F) {
 
 func TestSyntaxErrorsNameTheByte(t *testing.T) {
 	for in, want := range map[string]string{
-		``: "it ends where a value should stand at byte 1", `{"a":1`: "it ends where ',' or '}' should stand at byte 7",
-		`{"a":x}`: "'x' stands where a value should at byte 6",
-		`{"a" 1}`: "'1' stands where ':' should at byte 6", `{a:1}`: "'a' stands where a string should at byte 2",
-		`[1 2]`: "'2' stands where ',' or ']' should at byte 4",
-		`{} {}`: "'{' stands where the end of the line should at byte 4", `"x`: "it ends where the rest of a string",
+		``: "it ends where a value is expected at byte 1", `{"a":1`: "it ends where ',' or '}' is expected at byte 7",
+		`{"a":x}`: "found 'x' where a value is expected at byte 6",
+		`{"a" 1}`: "found '1' where ':' is expected at byte 6", `{a:1}`: "found 'a' where a string is expected at byte 2",
+		`[1 2]`: "found '2' where ',' or ']' is expected at byte 4",
+		`{} {}`: "found '{' where the end of the line is expected at byte 4", `"x`: "it ends where the rest of a string",
 		`"x\`: "it ends where the rest of an escape", `"\x"`: `the escape \x does not exist`,
 		`"\u00zz"`: "without four hexadecimal digits", `"\ud800x"`: "lone surrogate", "\"a\nb\"": "control character '\\n'",
-		`-x`: "'x' stands where a digit should", `1.`: "it ends where a digit", `tru`: "'t' stands where a value",
+		`-x`: "found 'x' where a digit is expected", `1.`: "it ends where a digit", `tru`: "found 't' where a value",
 		`[[[1]]]`: "nested too deep",
 	} {
 		s := scanner{b: []byte(in), maxNesting: 2}

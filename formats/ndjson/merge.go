@@ -113,7 +113,8 @@ func (f *findings) errText(file string) error {
 	}
 	if f.firstBytes != nil {
 		return model.Failf(model.ReasonInput,
-			"%s: no object with a field was found; it begins with %q, where JSON objects are expected", file, f.firstBytes)
+			"%s: no object with a field was found; the file begins with %q, but each row must be a JSON object",
+			file, f.firstBytes)
 	}
 	return nil
 }

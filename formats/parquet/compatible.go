@@ -11,7 +11,7 @@ import (
 // Mismatch is the first difference between two schemas.
 type Mismatch struct {
 	Column string // dotted path
-	A, B   string // what each schema has there, such as "TIMESTAMP(micros, UTC)" or "nothing"
+	A, B   string // what each schema has there, such as "TIMESTAMP(micros, UTC)" or "missing"
 }
 
 func (m *Mismatch) Error() string { return m.Between("one file", "the other") }
@@ -42,9 +42,9 @@ func (c comparison) fields(a, b *schema.GroupNode, prefix string) *Mismatch {
 	for i := range max(a.NumFields(), b.NumFields()) {
 		switch {
 		case i >= a.NumFields():
-			return &Mismatch{Column: prefix + b.Field(i).Name(), A: "nothing", B: Describe(b.Field(i))}
+			return &Mismatch{Column: prefix + b.Field(i).Name(), A: "missing", B: Describe(b.Field(i))}
 		case i >= b.NumFields():
-			return &Mismatch{Column: prefix + a.Field(i).Name(), A: Describe(a.Field(i)), B: "nothing"}
+			return &Mismatch{Column: prefix + a.Field(i).Name(), A: Describe(a.Field(i)), B: "missing"}
 		}
 		if m := c.field(a, b, i, prefix); m != nil {
 			return m
@@ -60,9 +60,9 @@ func (c comparison) field(ga, gb *schema.GroupNode, i int, prefix string) *Misma
 	if a.Name() != b.Name() {
 		switch {
 		case gb.FieldIndexByName(a.Name()) < 0:
-			return &Mismatch{Column: path, A: Describe(a), B: "nothing"}
+			return &Mismatch{Column: path, A: Describe(a), B: "missing"}
 		case ga.FieldIndexByName(b.Name()) < 0:
-			return &Mismatch{Column: prefix + b.Name(), A: "nothing", B: Describe(b)}
+			return &Mismatch{Column: prefix + b.Name(), A: "missing", B: Describe(b)}
 		}
 		return &Mismatch{Column: path, A: fmt.Sprintf("at place %d", i+1),
 			B: fmt.Sprintf("at place %d", gb.FieldIndexByName(a.Name())+1)}

@@ -41,8 +41,9 @@ func NoColumn(columns []string, name string) error {
 	// A function of another engine, such as days(ts) or week(ts) as w.
 	_, rest, isCall := strings.Cut(name, "(")
 	if argument, _, _ := strings.Cut(rest, ")"); isCall && slices.Contains(columns, argument) {
-		return model.Failf(model.ReasonUser, "the input has no column %q: only --partition-by accepts a function, "+
-			"and only %s, as in day(%s), or with a name, as in %s and %s; `sluice query` computes other columns", name,
+		return model.Failf(model.ReasonUser, "the input has no column %q: only --partition-by accepts a function, and "+
+			"the functions are %s; write day(%s), or name the result, as in %s or %s; use `sluice query` to compute other "+
+			"columns", name,
 			strings.Join(model.TimeUnits, ", "), argument, quote.Word("month("+argument+") as month"),
 			quote.Word("date("+argument+") as dt"))
 	}

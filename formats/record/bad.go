@@ -99,7 +99,7 @@ func (b *BadRecord) Error() string {
 }
 
 // RescueAdvice is the advice on a bad record that loses nothing. No message advises skip or null.
-const RescueAdvice = "use --on-bad-record rescue, which keeps such text in the column " + model.RescuedColumn
+const RescueAdvice = "use --on-bad-record rescue to keep the bad text in the column " + model.RescuedColumn
 
 // Failure is the failure of a job whose policy is Fail, with advice.
 func (b *BadRecord) Failure() *model.Failure {

@@ -212,7 +212,7 @@ func Explain(in ExplainInput) Explanation {
 	e.warn(p, in, distinct, full)
 	if n := len(in.Job.Skipped); n > 0 {
 		e.Warnings = append(e.Warnings,
-			Warning{Code: model.CodeFileDamaged, Text: fmt.Sprintf("%d input files cannot be read and are left out; the first: %s", n,
+			Warning{Code: model.CodeFileDamaged, Text: fmt.Sprintf("--on-bad-file skip leaves out %s; the first: %s", model.NumberOf(int64(n), "input file"),
 				in.Job.Skipped[0].Error)})
 	}
 	return e
@@ -325,7 +325,9 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 	if p.Kind == model.PartitionValue && distinct > model.DefaultMaxPartitionValues {
 		e.Warnings = append(e.Warnings, Warning{
 			Code: model.CodeSmallFiles,
-			Text: fmt.Sprintf("%s values of %s make as many directories, %s each on average: readers will open a file per value. --range-by in place of --partition-by writes a few large files, which readers skip by these values",
+			Text: fmt.Sprintf("%s values of %s make as many directories, with only %s each on average, and readers have to "+
+				"open a file for every value: use --range-by instead of --partition-by to write a few large files, which "+
+				"readers can still skip by these values",
 				Count(distinct), strings.Join(p.PartitionBy, ", "), model.Size(e.FileBytes.Value)),
 		})
 	}

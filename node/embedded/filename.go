@@ -84,7 +84,8 @@ func formatOfName(link, file string) (model.Format, error) {
 	if unknown == "" {
 		return "", nil
 	}
-	return "", model.Failf(model.ReasonUser, "output %s: Sluice writes no files with the ending %s: use .parquet, .csv, "+
-		".tsv, .ndjson, .json or .arrow (spreadsheet programs open .csv), or name the format of the file with --format",
+	return "", model.Failf(model.ReasonUser, "output %s: Sluice cannot write files with the extension %s: use "+
+		".parquet, .csv, .tsv, .ndjson, .json or .arrow (spreadsheet programs open .csv), or choose the format with "+
+		"--format",
 		link, unknown)
 }

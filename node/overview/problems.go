@@ -90,8 +90,8 @@ func documentProblems(documents []string) []status.Problem {
 		return nil
 	}
 	return []status.Problem{{
-		Text: "readers that open every file of the directory fail at other files than Parquet: " + model.NameSome(documents),
-		Help: "begin the name of such a file with _, or move it out of the directory",
+		Text: "readers that open every file in the directory will fail, because these are not Parquet files: " + model.NameSome(documents),
+		Help: "rename each of them to start with _, or move it out of the directory",
 	}}
 }
 

@@ -246,8 +246,11 @@ func changedRows(s *model.JobSpec, c *model.RowChanges) string {
 	if s.Basic().Mode == model.ModeCompact { // it has no new rows
 		return removed
 	}
-	return fmt.Sprintf("%s inserted, %s replaced, %s superseded, %s", units.Count(c.Inserted), units.Count(c.Replaced),
-		units.Count(c.Superseded), removed)
+	if s.Mode != model.ModeUpsert {
+		return fmt.Sprintf("%s kept, %s removed", units.Count(c.Inserted), units.Counted(c.Superseded, "duplicate"))
+	}
+	return fmt.Sprintf("%s inserted, %s replaced, %s skipped as duplicate or outdated, %s", units.Count(c.Inserted),
+		units.Count(c.Replaced), units.Count(c.Superseded), removed)
 }
 
 // remarks returns the notes of the receipt, and what the job has left out.

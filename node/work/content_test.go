@@ -116,7 +116,7 @@ func TestEqualSizeAndEndAreNoProof(t *testing.T) {
 	w.run(w.spec())
 	w.put("landing/done/a.json", long(2))
 	w.put("landing/a.json", long(3))
-	w.wantAside(w.run(w.spec()), map[string]string{"a.json": "other content"})
+	w.wantAside(w.run(w.spec()), map[string]string{"a.json": "content has changed"})
 	w.wantIDs(0, 0, 1, 2)
 }
 

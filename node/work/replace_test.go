@@ -77,7 +77,7 @@ func TestReplaceWhereReplacesExactlyItsPartitions(t *testing.T) {
 			w.Error("the key is lost")
 		}
 		w.refuses(load(model.ModeOverwrite, "ts_month > '2024-02'", trips(2, 3, 5)), "replace_where", "cannot be compared")
-		w.refuses(load(model.ModeOverwrite, "id > 2", trips(2, 3, 5)), `"id" is no partition column`, "ts_month")
+		w.refuses(load(model.ModeOverwrite, "id > 2", trips(2, 3, 5)), `"id" is not a partition column`, "ts_month")
 		w.refuses(load(model.ModeOverwrite, "ts >= '2024-02-10'", trips(2, 3, 5)), "a part of the rows", "2024-02")
 		both := load(model.ModeOverwrite, "ts >= '2024-02-01' and ts < '2024-04-01'", trips(2, 3, 6))
 		if r := w.removes(both, 2, 6); len(r.Warnings) > 0 {

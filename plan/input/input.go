@@ -184,7 +184,7 @@ func noteOnEnding(job *compiled.Job) model.Notes {
 	if !ok || named == job.Format {
 		return nil
 	}
-	return model.Notes{model.CodeNamedLikeFile.Notef("%s is a directory with %s files: --single-file writes one %s "+
-		"file with this name, and --format %s writes such files into the directory",
+	return model.Notes{model.CodeNamedLikeFile.Notef("%s is a directory with %s files, despite its name: use "+
+		"--single-file to write one %s file with this name, or --format %s to write such files into the directory",
 		path.Base(job.Out), job.Format, named, named)}
 }

@@ -38,8 +38,8 @@ func TestEachOriginChoosesItsFiles(t *testing.T) {
 		{"mode: delete, where: id = 1", "3 [out/day=1/c.parquet out/day=1/d.parquet out/day=2/e.parquet]"},
 		{"mode: delete, where: id = 1, out: emptied", "0 []"},
 		{"mode: delete, where: id = 1, out: misspelled", "user: ...misspelled..."},
-		{"mode: delete, where: id = 1, out: text", "user: text/a.csv is csv..."},
-		{"mode: delete, where: id = 1, out: in/a.parquet", "user: in/a.parquet is one file..."},
+		{"mode: delete, where: id = 1, out: text", "user: text/a.csv is a csv file..."},
+		{"mode: delete, where: id = 1, out: in/a.parquet", "user: in/a.parquet is a single file..."},
 		{"mode: delete, where: id = 1, out: t, exclude: [a.*]", "user: exclude: t is a table..."},
 	}.CheckSurveys(t, func(t *testing.T, s *survey.Survey) (any, error) {
 		paths := append(lists.Of(s.Files(), func(f layout.File) string { return f.Path }), listing.Paths(s.Searched)...)

@@ -40,14 +40,15 @@ func storedRows(ctx context.Context, r survey.Request, out output.Output) (s *su
 	}
 	for _, f := range s.Searched {
 		if format, other := formats.Of(f.Path); other {
-			return nil, model.Failf(model.ReasonUser, "%s is %s, and rows are removed in place only from Parquet files: "+
-				"write the other rows to a new place with sluice repartition, or move the file out of the dataset",
+			return nil, model.Failf(model.ReasonUser, "%s is a %s file, and Sluice removes rows in place only from Parquet "+
+				"files: write the rows that you want to keep to a new place with sluice repartition, or move the file out of "+
+				"the dataset",
 				f.Path, format)
 		}
 		if f.Path == dir {
-			return nil, model.Failf(model.ReasonUser, "%s is one file, and rows are removed in place only from a directory "+
-				"or a table: name its directory if all files there belong to one dataset, or write the other rows to "+
-				"a new file with sluice convert", dir)
+			return nil, model.Failf(model.ReasonUser, "%s is a single file, and Sluice removes rows in place only from a "+
+				"directory or a table: name its directory if all files there belong to one dataset, or write the rows that you "+
+				"want to keep to a new file with sluice convert", dir)
 		}
 	}
 	s.Dataset, err = existing.Look(ctx, r.FS, dir, model.FormatParquet, model.TextOptions{})

@@ -72,7 +72,8 @@ func readsCatalog(job *compiled.Job) bool {
 
 // NoTableAsOf returns the failure of a job that selects the state of a table, and reads none.
 func NoTableAsOf() error {
-	return model.Failf(model.ReasonUser, "as_of: no input is a table, and files have no earlier states: remove it")
+	return model.Failf(model.ReasonUser, "as_of: no input is a table, and plain files have no earlier versions: "+
+		"remove this option")
 }
 
 // refuseFileOptions returns an error for an option that selects files or reads their paths, in a job that reads a

@@ -120,6 +120,6 @@ func mayCreateDelta(ctx context.Context, fsys vfs.FS, job *compiled.Job) error {
 	if is, err := tableformat.IsDelta(ctx, fsys, job.Out); is || err != nil { // that job may have ended meanwhile
 		return err
 	}
-	return model.Failf(model.ReasonConflict, "output %s is no Delta table, and has files, such as %s: a new "+
-		"table needs an empty directory; choose another --out", job.Out, files[0].RelPath)
+	return model.Failf(model.ReasonConflict, "output %s is not a Delta table, and already has files, such as %s: a "+
+		"new table needs an empty directory, so choose another --out", job.Out, files[0].RelPath)
 }

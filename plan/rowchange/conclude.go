@@ -56,10 +56,10 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 	case c.Ties > 0:
 		why := "and the job has no --newest-by"
 		if len(p.job.NewestBy) > 0 {
-			why = "with the greatest " + strings.Join(p.job.NewestBy, ", ")
+			why = "and the same greatest " + strings.Join(p.job.NewestBy, ", ")
 		}
-		p.note(model.CodeTies.Warningf("ties in %s: several rows are stored %s; stored rows have no order, so any one "+
-			"of them stays", model.NumberOf(c.Ties, "key"), why))
+		p.note(model.CodeTies.Warningf("ties in %s: several stored rows have the same key %s; stored rows have no order, "+
+			"so Sluice keeps an arbitrary one of them", model.NumberOf(c.Ties, "key"), why))
 	}
 	return nil
 }
@@ -85,16 +85,16 @@ func (p *planner) noteRemains(ctx context.Context, categories []string) error {
 	}
 	isPartitioned := func(f layout.OldFile) bool { return strings.Contains(f.Path, "=") }
 	if slices.ContainsFunc(p.result.Losing, isPartitioned) {
-		places = append(places, "the names of their partitions, in this job's receipt, history and journal")
+		places = append(places, "this job's receipt, history and journal, which list the names of their partitions")
 	}
 	if hasList {
 		places = append(places, "the files of the landing zone")
 	} else {
 		places = append(places, "the files from which they were loaded")
 	}
-	p.note(model.CodeRowsRemain.Notef("the removed rows can remain in %s; docs/guides/delete-and-upsert.md "+
+	p.note(model.CodeRowsRemain.Notef("copies of the removed rows can remain in %s; docs/guides/delete-and-upsert.md "+
 		"shows how to remove them there",
-		strings.Join(places, "; ")))
+		strings.Join(places, ", and in ")))
 	mayEmpty := func(f layout.OldFile) bool { return f.Lost == f.Rows && publish.MayIdentify(f.Path) }
 	if p.survey.Table == nil && slices.ContainsFunc(p.result.Losing, mayEmpty) {
 		p.note(model.CodeRowsRemain.Note("if a partition loses all its rows, the markers _sluice* keep a hash of its " +

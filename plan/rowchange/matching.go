@@ -35,7 +35,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 			p.note(n)
 		}
 	}
-	p.note(model.CodeMatchingKey.Notef("matching: the key is %s", strings.Join(key, ", ")))
+	p.note(model.CodeMatchingKey.Notef("--matching selects rows by these columns: %s", strings.Join(key, ", ")))
 	rows, err := rowsOf(s)
 	if err != nil {
 		return found, nil, err
@@ -75,8 +75,8 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	p.result.Listed = listed
 	p.warnOfPaddedKeys(d, columns, key)
 	if result.Unmatched > 0 && result.Counts.Removed > 0 {
-		p.note(model.CodeUnusedOption.Notef("matching: no row has %s of %s; keys are compared exactly, with their case "+
-			"and their spaces", model.NumberOf(result.Unmatched, "key"), p.job.Matching))
+		p.note(model.CodeUnusedOption.Notef("--matching found no row for %s of %s; keys must match exactly, including "+
+			"case and spaces", model.NumberOf(result.Unmatched, "key"), p.job.Matching))
 	}
 	return found, result, nil
 }
@@ -157,8 +157,8 @@ func keyColumns(d *existing.DataSet, names []string, file string) (columns []str
 	for i, name := range names {
 		column := d.Column(name)
 		if column == nil {
-			return nil, model.Failf(model.ReasonUser, "matching: the name of column %d of %s is not that of a column "+
-				"of %s: give the file a header, and only the columns of the key, out of %s", i+1, file, d.Dir,
+			return nil, model.Failf(model.ReasonUser, "matching: the name of column %d of %s matches no column of %s: the "+
+				"file needs a header, and may contain only the key columns, chosen from %s", i+1, file, d.Dir,
 				model.NameSome(parquet.ColumnNames(d.Schema)))
 		}
 		columns = append(columns, column.Name())

@@ -33,9 +33,10 @@ func (p *planner) warnOfOlderWinners(input []model.SplitChunk, o losers.Overrule
 	if o.Rows == 0 {
 		return
 	}
-	p.note(model.CodeOlderRowsWin.Warningf("without --newest-by the later path wins, so older files supersede %s of "+
-		"newer ones: name the column that orders the changes with --newest-by, or give the files as separate inputs, "+
-		"the oldest first; for example, %s wins against %s", model.NumberOf(o.Rows, "row"), input[o.Winner].Path,
+	p.note(model.CodeOlderRowsWin.Warningf("without --newest-by, the file whose path sorts last wins, so older files "+
+		"override %s of newer files: name the column that orders the changes with --newest-by, or give the files as "+
+		"separate inputs, the oldest first; for example, %s wins against %s",
+		model.NumberOf(o.Rows, "row"), input[o.Winner].Path,
 		input[o.Loser].Path))
 }
 

@@ -179,9 +179,9 @@ func noteOnDelta(r *Request) model.Notes {
 	if !r.Job.DeltaWithoutFormat() {
 		return nil
 	}
-	note := "--delta is an encoding of integers in Parquet files, and makes no Delta table"
+	note := "--delta chooses an encoding for integers in Parquet files, and does not create a Delta table"
 	if !r.Job.InPlace() && r.Output.FitTable == nil {
-		note += ": for a table, use --format delta in its place, with a new --out; --format parquet omits this note"
+		note += ": for a table, use --format delta instead, with a new --out; add --format parquet to hide this note"
 	}
 	return model.Notes{model.CodeUnusedOption.Note(note)}
 }

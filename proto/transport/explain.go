@@ -39,6 +39,9 @@ func Explain(who string, within time.Duration, err error) error {
 	if strings.Contains(err.Error(), "preface") {
 		text = ErrUnavailable.Error() + ": the server closed the connection; if it uses TLS, give --tls-ca"
 	}
+	if strings.HasSuffix(text, "connection refused") {
+		text += "; check that the address is right, and that the process is running"
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		text = fmt.Sprintf("no answer within %.0f s", within.Seconds())
 	}

@@ -166,8 +166,8 @@ def test_a_file_is_not_read_into_itself_by_a_pattern() -> None:
 @pytest.mark.parametrize(
     ("line", "code", "want"),
     [
-        ("convert sales.csv", 2, "want INPUT and FILE"),
-        ("convert sales.csv b.xlsx", 2, "no files with the ending .xlsx"),
+        ("convert sales.csv", 2, "needs an INPUT and the FILE"),
+        ("convert sales.csv b.xlsx", 2, "files with the extension .xlsx"),
         ("convert sales.csv b.parquet.gz", 2, "result.csv.gz"),
         ("convert sales.csv b/", 2, "all rows to one file"),
         ("convert sales.csv ..", 4, "is a directory"),
@@ -332,7 +332,7 @@ def test_nested_columns_become_json_in_csv() -> None:
     values = [{"id": 1, "tags": ['a,"b"', None], "at": {"x": 1.5}}, {"id": 2, "tags": None, "at": {"x": None}}]
     pq.write_table(pa.Table.from_pylist(values), "nested.parquet")
     receipt = sluice.convert("nested.parquet", "nested.csv")
-    assert "written as JSON: tags, at" in receipt.notes[0]
+    assert "written as JSON text: tags, at" in receipt.notes[0]
     found = rows("""select id, tags::json::varchar[], ("at"::json ->> 'x')::double from read_csv('nested.csv')""")
     assert found == [(1, ['a,"b"', None], 1.5), (2, None, None)]
     with pytest.raises(sluice.InvalidJobError, match="cannot be compared"):

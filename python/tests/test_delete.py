@@ -55,7 +55,7 @@ def test_the_index_of_a_series_is_no_part_of_the_key(orders: Path, name: str | N
     for dry_run in True, False:
         receipt = sluice.delete(orders, matching=keys, dry_run=dry_run)
         assert receipt.changes.removed == 3
-        assert "matching: the key is id" in receipt.notes
+        assert "selects rows by these columns: id" in receipt.notes
     assert rows(orders) == [(2, 1, "a")]
 
 
@@ -94,7 +94,7 @@ def test_keys_whose_producer_fails_remove_nothing(orders: Path) -> None:
 def test_a_delete_needs_a_condition_or_keys(orders: Path) -> None:
     with pytest.raises(sluice.InvalidJobError, match="a file of keys with matching"):
         sluice.delete(orders)
-    with pytest.raises(sluice.InvalidJobError, match="a condition or a file of keys"):
+    with pytest.raises(sluice.InvalidJobError, match="either a condition"):
         sluice.delete(orders, "id = 1", matching=pa.table({"id": [1]}))
     with pytest.raises(TypeError, match="a Series without a name"):
         sluice.delete(orders, matching=pd.Series([1]))

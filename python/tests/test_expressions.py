@@ -167,8 +167,8 @@ def test_a_rule_follows_its_renamed_column(out: Path) -> None:
 def test_an_overwrite_without_a_layout_warns_of_lost_directories(out: Path) -> None:
     sluice.write_dataset(events(8), out, partition_by="month(ts) as m")
     command = ["repartition", out, "--select", "*, ts as t", "--mode", "overwrite", "--out", out]
-    assert "--partition-by 'month(t) as m' keeps them" in run(*command, "--dry-run")
-    assert "keeps them" not in run(*command, "--partition-by", "month(t) as m")
+    assert "--partition-by 'month(t) as m' to keep them" in run(*command, "--dry-run")
+    assert "to keep them" not in run(*command, "--partition-by", "month(t) as m")
     assert directories(out) == {"m=3", "m=4"}
 
 

@@ -40,7 +40,7 @@ def test_a_note_is_only_in_the_receipt(tmp_path: Path) -> None:
 
 def test_rows_have_their_notes_as_warnings(tmp_path: Path) -> None:
     (tmp_path / "a.csv").write_text("id;price\n1;2\n")
-    with pytest.warns(sluice.SluiceWarning, match="delimiter ;") as caught:
+    with pytest.warns(sluice.SluiceWarning, match='delimiter is ";"') as caught:
         sluice.read(tmp_path / "a.csv")
     assert [getattr(w.message, "code", None) for w in caught] == ["text_dialect"]
 

@@ -73,7 +73,7 @@ def test_text_files(out: Path, form: str) -> None:
 def test_notes_are_warnings(tmp_path: Path) -> None:
     file = tmp_path / "a.csv"
     file.write_text("a;b\n1;x\n2;y\n")
-    with pytest.warns(UserWarning, match="delimiter ;") as notes:
+    with pytest.warns(UserWarning, match='delimiter is ";"') as notes:
         assert sluice.read(file).num_rows == 2
     assert notes[0].filename == __file__
 

@@ -185,10 +185,10 @@ def test_widths_need_no_flag_if_one_type_holds_both(tmp_path: Path, out: Path, s
     exact = [pair for pair in numbers if is_exact(*pair)] + [("list", "wide_list")]
     run = must(*two_files(tmp_path / "in", exact, suffix), "-n", 1, "--out", out, "--verify", "content")
     check_values(read(out), exact)
-    assert any("width of numbers" in note and "int8-uint8=smallint" in note for note in run.notes)
+    assert any("numbers in different ways" in note and "int8-uint8=smallint" in note for note in run.notes)
     for pair in [*(pair for pair in numbers if not is_exact(*pair)), ("millis", "micros"), ("struct", "wide_struct")]:
         run = attempt(*two_files(tmp_path / "in", [pair], suffix), "-n", 1, "--out", tmp_path / "other")
-        assert "--merge-schema reads them together" in run.error, pair
+        assert "--merge-schema to combine them" in run.error, pair
 
 
 @pytest.mark.parametrize("suffix", ["parquet", "arrow"])

@@ -166,7 +166,8 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 			return nil, model.Failf(model.ReasonUser, "the input has no columns")
 		}
 		return nil, model.Failf(model.ReasonUser,
-			"partition_by names all columns of the input: no column is left to write into the files")
+			"--partition-by names all columns of the input, so no column is left to write into the files: partition by "+
+				"fewer columns")
 	}
 	a.placeLeaves()
 	if len(a.dirs) > 1 {

@@ -134,7 +134,7 @@ func notPartitionColumn(name string, columns []table.Field) error {
 		advice = "use " + model.NameSome(names)
 	}
 	return model.Failf(model.ReasonUser,
-		"where: a compaction selects whole partitions, and %q is no partition column; %s", name, advice)
+		"where: a compaction selects whole partitions, and %q is not a partition column; %s", name, advice)
 }
 
 // statsOfLeaf returns what is known about the values of a leaf in some rows.

@@ -183,8 +183,7 @@ func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 		return "", "", ""
 	case len(found) > 1 && found[0].order != 0:
 		t.asText()
-		return "", "", fmt.Sprintf("%q can be two dates; %s %s or %s decides", t.dates.example, t.dates.option(),
-			quote.Always(found[0].pattern.String()), quote.Always(found[1].pattern.String()))
+		return "", "", t.dates.choice("can be two dates", found[0].pattern.String(), found[1].pattern.String())
 	}
 	if pattern := found[0].pattern.String(); t.dates.fits>>webForm&1 != 0 {
 		if t.dates.zone {
@@ -245,14 +244,24 @@ func (d *dates) advice(found, all []dateForm) string {
 		if !old {
 			name = strings.Replace(name, "RR", "yy", 1)
 		}
-		names = append(names, quote.Always(name))
+		names = append(names, name)
 	}
-	last := len(names) - 1
-	if last == 0 {
-		return fmt.Sprintf("%q %s; %s %s reads it as one", d.example, why, d.option(), names[0])
+	return d.choice(why, names...)
+}
+
+// optionalClock ends most of dateForms. Advice for a column of dates is easier to read without it.
+const optionalClock = "[ H:mm[:ss]]"
+
+// choice returns the note that asks the user to choose among patterns, each shown with an example.
+func (d *dates) choice(why string, patterns ...string) string {
+	var options []string
+	for _, p := range patterns {
+		if !d.clock {
+			p = strings.TrimSuffix(p, optionalClock)
+		}
+		options = append(options, fmt.Sprintf("%s (for %s)", quote.Always(p), textvalue.Example(p, true)))
 	}
-	return fmt.Sprintf("%q %s; %s %s or %s decides", d.example, why, d.option(), strings.Join(names[:last], ", "),
-		names[last])
+	return fmt.Sprintf("%q %s; to convert the column, use %s %s", d.example, why, d.option(), strings.Join(options, " or "))
 }
 
 // withoutZeros makes a pattern accept days and months of one digit, which is safe once the user has named the order.

@@ -44,6 +44,7 @@ func (c *Column) mixedNote(name string) string {
 	if kinds == nil {
 		return ""
 	}
-	return fmt.Sprintf("the values of %q become text, because they are %s; --type %s keeps the kind of each value",
+	return fmt.Sprintf("the values of %q become text, because they are a mix of %s; use --type %s to keep them as "+
+		"JSON values",
 		field, strings.Join(kinds, " and "), quote.Word(name+"=json"))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -241,7 +242,7 @@ func describeSpelling(s model.Spelling) string {
 	case s == comma:
 		return "a decimal comma"
 	case s.Pattern != "":
-		return "dates as " + s.Pattern
+		return "dates like " + textvalue.Example(s.Pattern, false)
 	case s.True != "":
 		return "booleans as " + s.True + "/" + s.False
 	}

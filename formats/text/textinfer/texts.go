@@ -366,15 +366,16 @@ func (t *Texts) formOfNonTexts(name string, h Hints) (f model.ColumnForm, note s
 	for _, number := range []arrow.DataType{dt, arrow.PrimitiveTypes.Float64} {
 		if readsAsNumber(dt, number, f, t.text) {
 			return f, fmt.Sprintf(
-				"%q is written like a code, which a number does not keep; if it is a quantity, use --type %s=%s", t.text,
+				"%q is written like a code, and would look different as a number; if it is a quantity, use --type %s=%s", t.text,
 				quote.Word(name), sqltype.Name(number))
 		}
 	}
-	note = fmt.Sprintf("%q is no %s, but nearly all other values are", t.text, typ)
+	note = fmt.Sprintf("%q is not a valid %s, but nearly all other values are", t.text, typ)
 	if strings.ContainsAny(t.text, "0123456789") { // a code such as C536379, or a date in another form, is a valid value
 		return f, note + "; as text, all values are kept"
 	}
-	return f, fmt.Sprintf("%s; --type %s=%s --on-bad-record rescue converts these, and keeps such text in the column %s",
+	return f, fmt.Sprintf("%s; use --type %s=%s --on-bad-record rescue to convert those values and keep the bad text "+
+		"in the column %s",
 		note, quote.Word(name), typ, model.RescuedColumn)
 }
 
@@ -444,7 +445,8 @@ func (t *Texts) number(name string, h Hints) (decimal, note string) {
 		t.seen |= form(textvalue.FormText)
 		t.asText()
 		return "", fmt.Sprintf(
-			"%q can be a number with a decimal comma or with a separator of thousands; --decimal , or --decimal . decides",
+			"%q can be a number with a decimal comma or with a thousands separator; choose the decimal sign with --decimal "+
+				", or --decimal .",
 			n.ambiguous())
 	}
 	if sign == ',' {

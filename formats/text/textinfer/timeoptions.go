@@ -123,10 +123,16 @@ func (c TimeColumn) WithPattern(values ...string) string {
 	if len(found) == 0 {
 		return ""
 	}
-	options := c.typeOption(dt) + " " + optionFor(model.Spelling{Pattern: found[0].String()}, KindOf(dt), false)
+	options := c.typeOption(dt)
 	for i, p := range found {
-		if i > 0 {
-			options += " or " + quote.Always(p.String())
+		pattern := p.String()
+		if KindOf(dt) == KindDate {
+			pattern = strings.TrimSuffix(pattern, optionalClock)
+		}
+		if i == 0 {
+			options += " " + optionFor(model.Spelling{Pattern: pattern}, KindOf(dt), false)
+		} else {
+			options += " or " + quote.Always(pattern)
 		}
 		if len(found) > 1 {
 			options += " (" + firstParts[p.Order()[0]] + " first)"

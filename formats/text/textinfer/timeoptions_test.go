@@ -12,9 +12,9 @@ func TestOptionsForTimes(t *testing.T) {
 		"1700000000|0":                      "--type ts=timestamp:s",
 		"1700000000000|NA":                  "--type ts=timestamp:ms --csv-null NA",
 		"2024-03-07":                        "--type ts=date",
-		"3/7/2024|11/25/2024":               "--type ts=date --date-format 'M/d/yyyy[ H:mm[:ss]]'",
-		"3/7/2024":                          "--type ts=date --date-format 'd/M/yyyy[ H:mm[:ss]]' (day first) or 'M/d/yyyy[ H:mm[:ss]]' (month first)",
-		"12/25/98":                          "--type ts=date --date-format 'M/d/RR[ H:mm[:ss]]'",
+		"3/7/2024|11/25/2024":               "--type ts=date --date-format 'M/d/yyyy'",
+		"3/7/2024":                          "--type ts=date --date-format 'd/M/yyyy' (day first) or 'M/d/yyyy' (month first)",
+		"12/25/98":                          "--type ts=date --date-format 'M/d/RR'",
 		"May 1 2024|June 2 2024":            "--type ts=date --date-format '%B %d %Y'",
 		"3/25/2024 0:00|3/25/2024":          "--type ts=timestamp_ntz --timestamp-format 'M/d/yyyy[ H:mm[:ss]]'",
 		"2024-03-07 10:00:00 EST":           "", // the zone would be lost

@@ -301,7 +301,7 @@ func days(f *Formats, lo, hi int64) func(text []byte) (int64, error) {
 		}
 		var m moment
 		if !p.parse(text, &m) {
-			return 0, Misfit(fmt.Sprintf("is no date in the form %q", p.text))
+			return 0, Misfit(fmt.Sprintf("is not a date in the format %q", p.text))
 		}
 		if m.hour != 0 || m.minute != 0 || m.second != 0 || m.nano != 0 || m.zoned {
 			return 0, errTimeOfDay

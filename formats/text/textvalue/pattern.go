@@ -160,7 +160,7 @@ func number(p part, width int) elem {
 
 // letter is the element for a letter that is repeated n times.
 func letter(c byte, n int) (elem, error) {
-	bad := fmt.Errorf("%q is not supported", strings.Repeat(string(c), n))
+	bad := fmt.Errorf("%q is not supported; write a format such as yyyy-MM-dd HH:mm:ss", strings.Repeat(string(c), n))
 	if c == 'S' && n <= 9 {
 		return elem{part: fraction, width: n, lo: n, hi: n}, nil
 	}

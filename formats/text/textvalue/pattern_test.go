@@ -29,3 +29,17 @@ func TestNumbersBetweenSeparatorsMayLackAZero(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExampleShowsTheOrderOfAPattern(t *testing.T) {
+	for _, c := range []struct{ pattern, date, whole string }{
+		{"M/d/RR[ H:mm[:ss]]", "12/31/99", "12/31/99 23:45:50"},
+		{"RR/M/d", "99/12/31", "99/12/31"},
+		{"%d %b %Y", "31 Dec 1999", "31 Dec 1999"},
+		{"d/M/yyyy h:mm[:ss] a", "31/12/1999 11:45 PM", "31/12/1999 11:45:50 PM"},
+		{"of a later version", "of a later version", "of a later version"},
+	} {
+		if date, whole := Example(c.pattern, false), Example(c.pattern, true); date != c.date || whole != c.whole {
+			t.Errorf("%s: got %q and %q, want %q and %q", c.pattern, date, whole, c.date, c.whole)
+		}
+	}
+}

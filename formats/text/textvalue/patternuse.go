@@ -2,6 +2,7 @@ package textvalue
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/civil"
@@ -128,6 +129,19 @@ func (c *cursor) name(names []string, short bool) int {
 
 // append prints a moment in UTC. The zone is printed only if the moment has one.
 func (p *Pattern) append(dst []byte, m *moment) []byte { return appendElems(dst, p.elems, m) }
+
+// Example returns the last day of 1999 as a pattern writes it, for messages: its year, month and day cannot be mistaken
+// for each other. Optional parts appear only with whole. A text that is no pattern is returned unchanged.
+func Example(pattern string, whole bool) string {
+	p, err := NewPattern(pattern)
+	if err != nil {
+		return pattern
+	}
+	if !whole {
+		p.elems = slices.DeleteFunc(p.elems, func(e elem) bool { return e.part == optional })
+	}
+	return string(p.append(nil, &moment{year: 1999, month: 12, day: 31, hour: 23, minute: 45, second: 50, zoned: true}))
+}
 
 func appendElems(dst []byte, list []elem, m *moment) []byte {
 	for i := range list {

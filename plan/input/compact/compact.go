@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"math"
 	"path"
@@ -249,10 +248,10 @@ func (s *Selection) leaveBad(parts []layout.Compaction, on model.OnBadFile) []la
 		parts[p].Files++
 		parts[p].Bytes += f.found.Size
 		if parts[p].Rewrite > 0 && on == model.BadFileSkip {
-			parts[p].Why += fmt.Sprintf("; %s cannot be read and is kept unchanged", path.Base(f.found.RelPath))
+			parts[p].Why += "; " + f.obstacle() + " and is kept unchanged"
 			continue
 		}
-		exclude(&parts[p], path.Base(f.found.RelPath)+" cannot be read")
+		exclude(&parts[p], f.obstacle())
 	}
 	return parts
 }

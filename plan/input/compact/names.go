@@ -91,8 +91,8 @@ func (s *Selection) noteDataNames(found []parquet.Found, job *compiled.Job) {
 	}
 	if len(left) > 0 {
 		s.notes = append(s.notes, model.CodeNotCompacted.Notef(
-			"not merged: %s with a date or a differing word in the name, such as %s. "+
-				"A program may select or replace such a file by its name",
+			"not merged: %s whose names contain a date or a distinctive word, such as %s, because another program may "+
+				"select or replace these files by name",
 			units.Counted(len(left), "file"), slices.Min(slices.Collect(maps.Keys(left)))))
 	}
 }

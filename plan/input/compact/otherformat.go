@@ -1,6 +1,7 @@
 package compact
 
 import (
+	"path"
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
@@ -25,6 +26,31 @@ func noteOtherFormat(fsys vfs.FS, out string, first parquet.Found) (_ model.Note
 		words = append(words, "--partition-by", strings.Join(columns, ","))
 	}
 	command := shell.Join(words...)
-	return model.CodeNotCompacted.Notef("%s is %s, and %s, so the files are unchanged: `%s` converts them",
+	return model.CodeNotCompacted.Notef("%s is a %s file, and %s, so nothing was changed: convert the files with `%s`",
 		first.Path, f, notParquet, command).Proposing(command), true
+}
+
+// hasOtherFormat reports whether the name of a file shows another format than Parquet. Such a file fails to open as
+// Parquet although nothing is wrong with it.
+func (f *file) hasOtherFormat() bool {
+	format, known := formats.Of(f.found.RelPath)
+	return known && format != model.FormatParquet
+}
+
+// obstacle says why a file with an error is not merged.
+func (f *file) obstacle() string {
+	if f.hasOtherFormat() {
+		return path.Base(f.found.RelPath) + " is not a Parquet file"
+	}
+	return path.Base(f.found.RelPath) + " cannot be read"
+}
+
+// obstacleNote returns the note for the partition of a file with an error.
+func (f *file) obstacleNote() model.Note {
+	dir := path.Dir(f.found.RelPath)
+	if !f.hasOtherFormat() {
+		return damageNote(dir, f.err)
+	}
+	return model.CodePartitionDamaged.Notef("the partition %s is not compacted, because %s: move that file out of the "+
+		"dataset, or use --on-bad-file skip to compact the other files", dir, f.obstacle())
 }

@@ -3,7 +3,6 @@ package compact
 import (
 	"cmp"
 	"context"
-	"path"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
@@ -61,19 +60,19 @@ func (s *Selection) leftOut(job *compiled.Job) (notes model.Notes, skipped []mod
 			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})
 			continue
 		}
-		notes = append(notes, damageNote(path.Dir(f.found.RelPath), f.err))
+		notes = append(notes, f.obstacleNote())
 	}
 	if later := s.Later(); later > 0 {
-		notes = append(notes, model.CodeFilesLeft.Notef("%d small files have other columns or another sort order: "+
-			"one run writes files of one schema and order, and the next run merges these with each other", later))
+		notes = append(notes, model.CodeFilesLeft.Notef("%d small files have other columns or another sort order, and "+
+			"one job merges only files that agree in both: the next compaction merges these with each other", later))
 	}
 	return notes, skipped
 }
 
 // damageNote returns the note for a partition with a damaged file.
 func damageNote(dir string, damage error) model.Note {
-	return model.CodePartitionDamaged.Notef("the partition %s is not compacted, because a file in it cannot be "+
-		"read: %v; --on-bad-file skip compacts its other files", dir, damage)
+	return model.CodePartitionDamaged.Notef("the partition %s is not compacted, because a file in it cannot be read: "+
+		"%v; use --on-bad-file skip to compact its other files", dir, damage)
 }
 
 // chosen returns the files to rewrite, in an order that keeps the order of their rows. known has those whose footers

@@ -179,8 +179,8 @@ func (t *tableSelection) addUnusable(c *layout.Compaction, p partition) {
 	}
 	switch {
 	case usable == 0:
-		c.Why = "no file can be read"
+		c.Why = "no file can be rewritten"
 	case usable < c.Files && c.Rewrite > 0:
-		c.Why += fmt.Sprintf("; %d cannot be read and are kept unchanged", c.Files-usable)
+		c.Why += fmt.Sprintf("; %d cannot be rewritten and are kept unchanged", c.Files-usable)
 	}
 }

@@ -32,7 +32,8 @@ func FormatOf(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parqu
 	}
 	if i := slices.IndexFunc(guessed, func(f model.Format) bool { return f != guessed[0] }); i >= 0 {
 		return "", model.Failf(model.ReasonUser,
-			"the input contains files of several formats: %s is %s, %s is %s; leave files out with %s, or state the format of all with --input-format",
+			"the input contains files of several formats: %s is %s, %s is %s; leave files out with %s, or use "+
+				"--input-format if they all have the same format",
 			found[0].Path, guessed[0], found[i].Path, guessed[i], exclusionAdvice(found, guessed))
 	}
 	return guessed[0], nil

@@ -27,7 +27,7 @@ func (r *recordReader) givenSchema() (*schema.Schema, error) {
 	}
 	st, err := r.FS.Stat(r.Job.Schema)
 	if err != nil {
-		return nil, model.Failf(model.ReasonUser, "schema: %w", err)
+		return nil, model.Failf(model.ReasonUser, "schema: %w; this option takes a file that has the schema", err)
 	}
 	given, err := schemafile.Read(recordfile.Source(r.FS, r.Job.Schema, st.Size()))
 	if err != nil {
@@ -123,7 +123,8 @@ func (r *recordReader) sample(ctx context.Context, sources []record.Source, rec 
 	}
 	if names := seen.Undecided(&limits.Feed); len(names) > 0 {
 		r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notef(
-			"the sample has no value for %s, such as %q: later values are text, unless --type gives them another type",
+			"the sampled rows have no value for %s, such as %q: any later values are read as text, unless you choose "+
+				"another type with --type",
 			model.NumberOf(int64(len(names)), "column"), names[0]))
 	}
 	return seen, nil

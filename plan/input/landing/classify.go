@@ -277,7 +277,7 @@ func (r *Run) duplicates() (all []readlist.Aside) {
 		of := cmp.Or(f.original.path, "a file that was read at "+formatTime(time.Unix(int64(f.original.time), 0)))
 		all = append(all, readlist.Aside{Path: f.Path, Since: r.now.UTC(), Version: versionOf(f.Found),
 			IsCopy: f.original.path != "" || r.present.has(f.original.entry),
-			Why:    "it has the content of " + of + ": if its rows are new nevertheless, --duplicates read reads it"})
+			Why:    "it has the content of " + of + ", so it is skipped; if its rows really are new, use --duplicates read"})
 	}
 	slices.SortFunc(all, func(a, b readlist.Aside) int { return strings.Compare(a.Path, b.Path) })
 	return all

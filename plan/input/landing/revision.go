@@ -12,8 +12,8 @@ import (
 
 // The reasons why an altered file is set aside. Advise adds the command.
 const (
-	whyChanged = "it was read before, and has other content now: " +
-		"--changed read reads all its rows, which is right only for a new file under an old name"
+	whyChanged = "it was read before, and its content has changed since: if it is a new file under an old name, use " +
+		"--changed read, which adds all its rows"
 	whyGrown = "it has grown: it begins with the whole content of a file that was read and is gone or replaced now, " +
 		"so these rows would be added twice; a --settle longer than the pauses of its writer prevents this"
 )

@@ -41,10 +41,14 @@ func InPartitions(found []parquet.Found, where string) ([]parquet.Found, error) 
 	if err != nil {
 		return nil, err
 	}
+	if sc.NumColumns() == 0 {
+		return nil, model.Failf(model.ReasonUser,
+			"where: compaction selects whole partitions, and this dataset has no partition columns: remove --where")
+	}
 	bound, err := expr.Bind(sc)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser,
-			"%w; compaction selects whole partitions, so --where can use only partition columns", err)
+			"%w; compaction selects whole partitions, so --where sees only the partition columns", err)
 	}
 	if err := CheckOrdered(bound, paths); err != nil {
 		return nil, err

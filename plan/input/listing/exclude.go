@@ -71,7 +71,7 @@ func (e *exclusion) notes() model.Notes {
 		if !e.used[i] && filenames.Classify(name) == filenames.Data && filenames.Classify(name+"/") == filenames.Data {
 			notes = append(notes,
 				model.CodeUnusedOption.Note(
-					"--exclude "+quote.Always(text)+" leaves out nothing: no name or path of a file or directory below the input matches it"))
+					"--exclude "+quote.Always(text)+" leaves out nothing, because it matches no file or directory in the input"))
 		}
 	}
 	return notes

@@ -153,7 +153,8 @@ func nothingNew(job *compiled.Job, run *landing.Run) string {
 	}
 	parts := []string{fmt.Sprintf("%d read before", r.Known)}
 	if r.Settling > 0 {
-		parts = append(parts, fmt.Sprintf("%d changed in the last %v (--settle)", r.Settling, job.SettleTime()))
+		parts = append(parts, fmt.Sprintf("%d changed in the last %v and may still be growing (--settle sets this wait)",
+			r.Settling, job.SettleTime()))
 	}
 	if r.NumSetAside > 0 {
 		parts = append(parts, fmt.Sprintf("%d set aside", r.NumSetAside))

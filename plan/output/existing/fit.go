@@ -290,12 +290,12 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
 	}
 	if len(missing) > 0 {
 		notes = append(notes, model.CodeColumnsDiffer.Notef(
-			"missing in the input: %s of %s; null in the new rows", nameColumns(missing), dir))
+			"the input lacks %s of %s, so the new rows get null there", nameColumns(missing), dir))
 	}
 	if len(nullable) > 0 {
 		notes = append(notes,
 			model.CodeColumnsDiffer.Notef(
-				"without nulls in %s so far: %s; the new files may have some", dir, nameColumns(nullable)))
+				"%s did not allow nulls in %s so far, but the new files do", dir, nameColumns(nullable)))
 	}
 	return notes
 }
@@ -303,11 +303,12 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
 // noteOnAdded returns the note on new columns, with the command that adds them to the older files, if there is one.
 func noteOnAdded(dir string, format model.Format, columns []string) model.Note {
 	note := model.CodeColumnsDiffer.Notef(
-		"new in %s: %s; for the older files, readers return null or need an option such as DuckDB's union_by_name",
+		"%s gets the new %s, which its older files lack: readers return null for their rows, or need an option such as "+
+			"DuckDB's union_by_name",
 		dir, nameColumns(columns))
 	if format == model.FormatParquet {
 		note.Command = "sluice compact --unify " + quote.Word(dir)
-		note.Text += "; `" + note.Command + "` writes them again with all columns"
+		note.Text += "; `" + note.Command + "` rewrites the older files with all columns"
 	}
 	return note
 }

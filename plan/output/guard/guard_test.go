@@ -78,7 +78,7 @@ func TestPaths(t *testing.T) {
 	enter(t, plantest.Files{"out/day=1/a.parquet": rows})
 	plantest.Must(t, os.Symlink("out", "link"))
 	for _, options := range []string{"input: [out]", "input: [in, link/]"} {
-		wantRefused(t, "user: out out is the input...", "create ignore append insert upsert new new-upsert partitions",
+		wantRefused(t, "user: output out is the input...", "create ignore append insert upsert new new-upsert partitions",
 			planning(t, options))
 		wantRefused(t, "user: replace_where: the job cannot read...", "replace-where", planning(t, options))
 	}
@@ -136,7 +136,7 @@ func TestOneDataset(t *testing.T) {
 			if c.marker != "" {
 				plantest.Write(t, plantest.Files{"out/" + c.marker: ""})
 			}
-			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
+			wantRefused(t, "user: output is a folder of datasets...", c.refused, planning(t, ""))
 		})
 	}
 }
@@ -159,7 +159,7 @@ func TestAFileForEachTable(t *testing.T) {
 					strings.Repeat(",a", strings.Count(columns, ","))
 			}
 			enter(t, plantest.Files{"out/" + c.a + ".parquet": file(c.ofA), "out/" + c.b + ".parquet": file(c.ofB)})
-			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
+			wantRefused(t, "user: output is a folder of datasets...", c.refused, planning(t, ""))
 		})
 	}
 }
@@ -264,15 +264,15 @@ func TestAnOverwriteInPlaceLosesNothingSilently(t *testing.T) {
 	})
 	plantest.Cases{
 		{"input: [out], partition_by: [day]", "[]"},
-		{"input: [out]", "[warning: ...loses its partition directories: --partition-by day keeps them]"},
+		{"input: [out]", "[warning: ...loses its partition directories: add --partition-by day to keep them]"},
 		{"input: [out], n: 1, select: [id, v, day]", "[]"},
 		{"input: [out], n: 1, select: [id]", "[--select drops 2 columns...no longer has day, v]"},
 		{"input: [csv], out: csv, n: 1, select: [id]", "[...no longer has day, v]"},
 		{"input: [json], out: json, n: 1, select: [id]", "[...no longer has day, v]"},
 		{"n: 1, select: [id]", "[]"},
 		{"input: [lands], out: lands", "user: the overwrite would dissolve the directories DE/, FR/ in lands..."},
-		{"input: [lands], out: lands, drop_directory_names: true", "[the overwrite dissolves ...DE/, FR/ in lands]"},
-		{"input: [loads], out: loads", "[the overwrite dissolves ...batch1/, batch2/ in loads]"},
+		{"input: [lands], out: lands, drop_directory_names: true", "[the overwrite removes the directories ...DE/, FR/ in lands]"},
+		{"input: [loads], out: loads", "[the overwrite removes the directories ...batch1/, batch2/ in loads]"},
 		{"input: ['lands/{land}/*'], out: lands", "[]"},
 		{"input: ['lands/{land}/a*'], out: lands", "user: ...does not select FR/b.parquet, whose rows would be lost..."},
 		{"input: [buckets], out: buckets", "[warning: the overwrite dissolves the buckets...]"},

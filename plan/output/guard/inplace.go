@@ -103,8 +103,7 @@ func checkDirectories(s *survey.Survey, read []parquet.Found) (*survey.Survey, e
 		return s, nil
 	case !dirs.Significant || s.Job.DropDirectoryNames:
 		return s.WithNotes(model.CodePartitioning.Note(
-			"the overwrite dissolves the directories that are not named column=value, " +
-				"and does not keep their names: " + lost)), nil
+			"the overwrite removes the directories that are not named column=value, and their names are lost: " + lost)), nil
 	}
 	advice := "an input such as " + shell.Join(dirs.Root+"/{name}/*") + " keeps them as a column"
 	if len(s.Job.Select) > 0 {
@@ -122,8 +121,8 @@ func warnOfFlattening(ctx context.Context, fsys vfs.FS, s *survey.Survey) *surve
 	if err != nil || len(by) == 0 {
 		return s
 	}
-	return s.WithNotes(model.CodePartitioning.Warningf("the overwrite has no layout, so %s loses its partition "+
-		"directories: --partition-by %s keeps them", s.Job.Out, quote.Word(strings.Join(by, ","))))
+	return s.WithNotes(model.CodePartitioning.Warningf("the overwrite has no --partition-by, so %s loses its "+
+		"partition directories: add --partition-by %s to keep them", s.Job.Out, quote.Word(strings.Join(by, ","))))
 }
 
 // InPlace returns the survey of an overwrite of plain files with notes about what the output loses besides rows. It

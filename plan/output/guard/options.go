@@ -8,7 +8,7 @@ import (
 // Options refuses an option that the kind of the output cannot follow.
 func Options(job *compiled.Job, toTable bool) error {
 	refuse := func(format string, a ...any) error { return model.Failf(model.ReasonUser, format, a...) }
-	const forFiles = "output %s is a table, and %s is only for plain files: remove it"
+	const forFiles = "output %s is a table, and %s applies only to plain files: remove this option"
 	switch {
 	case !toTable && job.InPlace() && job.ExpireSnapshots != "":
 		return refuse("expire_snapshots: %s is no table, so it has no snapshots: remove the option", job.Out)

@@ -36,7 +36,8 @@ func Paths(job *compiled.Job) error {
 		}
 		if in != to && (listing.IsBelow(in, to) || listing.IsBelow(to, in)) {
 			return model.Failf(model.ReasonUser,
-				"one of out %s and input %s contains the other: choose an --out outside of the input directory", job.Out, input)
+				"output %s and input %s overlap, because one contains the other: choose an --out outside of the input directory",
+				job.Out, input)
 		}
 		if in == to && job.ReplaceWhere != "" {
 			return model.Failf(model.ReasonUser,
@@ -44,7 +45,7 @@ func Paths(job *compiled.Job) error {
 		}
 		if in == to && job.Replaces != compiled.ReplaceAll && !job.InPlace() {
 			return model.Failf(model.ReasonUser,
-				"out %s %w: choose another --out, or replace the input with --mode overwrite", job.Out, ErrOutIsInput)
+				"output %s %w: choose another --out, or replace the input with --mode overwrite", job.Out, ErrOutIsInput)
 		}
 	}
 	return nil

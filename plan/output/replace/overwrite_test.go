@@ -36,7 +36,7 @@ func TestAnOverwriteRemovesOnlyADataset(t *testing.T) {
 		{"000000_0", "goes"},
 		{"batch/x.parquet", "goes"},
 		{"metrics.json", "goes; ...another format: metrics.json"},
-		{"README.md", "stays; ...no data by their names: README.md"},
+		{"README.md", "stays; ...that they are not data: README.md"},
 		{"config.yaml", "stays; ...: config.yaml"},
 		{".git/hooks/check.sh", "stays; ...: .git"},
 		{"load.py", "user: output out contains source code or notebooks, such as load.py..."},

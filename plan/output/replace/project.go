@@ -70,5 +70,5 @@ func notesOnSpared(files []string) model.Notes {
 	}
 	names := slices.Compact(lists.Of(files, func(f string) string { return cmp.Or(publish.RepositoryOf(f), f) }))
 	return model.Notes{model.CodeOtherFiles.Note(
-		"the overwrite leaves the files that are no data by their names: " + model.NameSome(names))}
+		"the overwrite keeps these files, because their names show that they are not data: " + model.NameSome(names))}
 }

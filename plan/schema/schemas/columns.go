@@ -147,7 +147,8 @@ func (b *builder) checkSelected(all *schema.Schema) error {
 				return part.Name == name
 			})
 			if b.out.Schema.Root().FieldIndexByName(name) < 0 && all.Root().FieldIndexByName(name) >= 0 && !isComputed {
-				return model.Failf(model.ReasonUser, "%s names column %q, which is not selected: add it to --select", use.Field,
+				return model.Failf(model.ReasonUser, "%s: this option needs column %q, which is not selected: add it to "+
+					"--select", use.Field,
 					name)
 			}
 		}

@@ -105,7 +105,7 @@ func (m *merger) checkSameColumns(parts []unify.Input) error {
 		if err := m.in.CheckBounds(m.Job, m.order, merged.Schema, m.cannotHold); err != nil {
 			return err
 		}
-		hint := "--merge-schema reads them together"
+		hint := "use --merge-schema to combine them"
 		if len(merged.Spellings) > 0 {
 			c := merged.Spellings[0]
 			hint += fmt.Sprintf(", with %q and %q as one column", c.Taken, c.Other)

@@ -32,7 +32,7 @@ func (c *completion) checkNestedInCSV() error {
 		return model.Failf(model.ReasonUser, "verify: CSV has the nested column %q as text, which cannot be compared with "+
 			"its values: remove --verify content, or write ndjson", names[0])
 	}
-	c.note(model.CodeMeaningLost, "CSV has no lists and structures, so these columns are written as JSON: %s; "+
-		"a query can make columns of their fields (docs/guides/convert.md)", model.NameSome(names))
+	c.note(model.CodeMeaningLost, "CSV cannot store lists and structs, so these columns are written as JSON text: %s; "+
+		"a query can turn their fields into columns (docs/guides/convert.md)", model.NameSome(names))
 	return nil
 }

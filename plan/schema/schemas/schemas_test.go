@@ -26,7 +26,7 @@ func TestColumnsOfFilesPathsAndOptions(t *testing.T) {
 		{"type: [other=int]", "user: type: ...other..."},
 		{"select: [v, id]", "v string, id int"},
 		{"select: [v], where: id = 1", "v string, reads id"},
-		{"select: [v], sort_within: [id]", `user: sort_within names column "id", which is not selected...`},
+		{"select: [v], sort_within: [id]", `user: sort_within: this option needs column "id", which is not selected...`},
 		{"select: [id], file_name_column: source", "id int, source string"},
 		{"file_name_column: v", "user: file_name_column: ..."},
 		{"input: [grown]", "user: ...different schemas...--merge-schema..."},

@@ -53,8 +53,9 @@ func (p Purpose) NeedsTimes(entry string, column schema.Node, in *footers.Input)
 		if len(values) > 0 {
 			example = fmt.Sprintf(", such as %.60q,", values[0])
 		}
-		return "its values" + example + " fit no single form of times: convert them in a query, or give " +
-			"--type with their unit or with --timestamp-format (docs/reference/columns.md#numbers-and-text-as-times)"
+		return "its values" + example + " do not share a known date or time format: convert them in a query, or use " +
+			"--type together with their unit or with --timestamp-format " +
+			"(docs/reference/columns.md#numbers-and-text-as-times)"
 	}}
 }
 
@@ -97,7 +98,7 @@ func PatternNotes(job *compiled.Job, all ...*Schema) (notes model.Notes) {
 			n := in.Records.Sample.Patterns.Partly[0]
 			why = fmt.Sprintf("; column %q has %s", n.Column, n.Text)
 		}
-		notes = append(notes, model.CodeUnusedOption.Notef("%s '%s' matches no column, so it converts no value%s", f.flag,
+		notes = append(notes, model.CodeUnusedOption.Notef("%s '%s' matches no column, so it has no effect%s", f.flag,
 			f.pattern, why))
 	}
 	return notes

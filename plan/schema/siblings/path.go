@@ -18,8 +18,9 @@ func (c *comparison) pathWarnings(ctx context.Context, rows *sample.Reader) (not
 				"more directories for %q inside it, so readers of %s fail or get wrong values: use that as --out",
 				l.name, l.column, l.parent))
 		case c.varies(ctx, rows, l.column):
-			notes = append(notes, model.CodePartitioning.Warningf("column %q has several values, but readers of %s take "+
-				"the one in %s for all rows: use that parent as --out with --partition-by, or choose rows with --where",
+			notes = append(notes, model.CodePartitioning.Warningf("column %q has several values, but readers of %s will "+
+				"take its value for all rows from the directory name %s: use the parent directory as --out together with "+
+				"--partition-by, or select the matching rows with --where",
 				l.column, l.parent, l.name))
 		}
 	}

@@ -44,7 +44,7 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 		return t.Base, nil, nil
 	case t.Base != nil && !o.Job.AddsColumns():
 		return nil, nil, model.Failf(model.ReasonUser,
-			"table %s has no column %s: --merge-schema adds it to the table; or %s", t.Name,
+			"table %s has no column %s: use --merge-schema to add it to the table, or %s", t.Name,
 			strings.Join(added, ", "), o.Purpose.LeaveOut("it"))
 	case t.Base != nil:
 		notes = model.Notes{model.CodeColumnsDiffer.Notef(

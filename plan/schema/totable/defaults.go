@@ -65,7 +65,7 @@ func (t *target) noteLacked(columns []string, value string) model.Notes {
 		return nil
 	}
 	return model.Notes{model.CodeColumnsDiffer.Notef(
-		"missing in the input: %s of table %s; %s in the new rows", model.NameSome(columns),
+		"the input lacks %s of table %s, so the new rows get %s there", model.NameSome(columns),
 		t.Name, value)}
 }
 

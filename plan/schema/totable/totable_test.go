@@ -35,7 +35,7 @@ func TestRowsMustFitAnExistingTable(t *testing.T) {
 	plantest.Run(t, "format: delta, partition_by: [day]")
 	plantest.Cases{
 		{"mode: append, input: [text.csv]", "id int, day string by [day] adds []"},
-		{"mode: append, input: [more.csv]", `user: table out has no column "v": --merge-schema...`},
+		{"mode: append, input: [more.csv]", `user: table out has no column "v": use --merge-schema...`},
 		{"mode: append, input: [more.csv], merge_schema: true", "id int, day string, v string by [day] adds [v]"},
 		{"mode: append, input: [other.csv], merge_schema: true", "user: ...has none of them..."},
 		{"mode: append, input: [dates.parquet]", `user: column "id" is INT32 in table out, but DATE in this job...`},

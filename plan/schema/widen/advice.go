@@ -19,7 +19,8 @@ func Advice(job *compiled.Job) string {
 	if job.Widen || job.ShuffleRows != "" || job.Format != model.FormatParquet {
 		return ""
 	}
-	return "use --widen, which gives the column a type for all old and new values, if there is one, and writes the files with the old type again"
+	return "use --widen to change the column to a type that holds the old and the new values, if there is one (this " +
+		"rewrites the existing files)"
 }
 
 // MayFill reports whether rows with some columns may change the type of a column in the output of a job that adds

@@ -78,7 +78,7 @@ func (w *widening) checkUnits(fitted *schema.Schema, k *footers.Kind) error {
 func (w *widening) describeChanges(fitted *schema.Schema, kinds []footers.Kind) (changes []string) {
 	for _, column := range slices.Sorted(maps.Keys(w.oldTypes)) {
 		now := describeLeaves(fitted.Root().Field(parquet.FieldIndex(fitted.Root(), column)))
-		change := fmt.Sprintf("column %s becomes %s, and was %s", column, now, w.oldTypes[column])
+		change := fmt.Sprintf("column %s becomes %s instead of %s", column, now, w.oldTypes[column])
 		switch {
 		case w.named[column]:
 			change = fmt.Sprintf("the union in column %s gets a field for each branch, under the name of the branch", column)
@@ -124,7 +124,7 @@ func Note(job *compiled.Job, r *schemas.Rewritten, in *footers.Input) string {
 	if numFiles == 1 {
 		verb = "is"
 	}
-	return fmt.Sprintf("%s; so %s of %s with %s %s written again", strings.Join(r.Changes, "; "),
+	return fmt.Sprintf("%s, so %s of %s with %s %s written again", strings.Join(r.Changes, "; "),
 		model.NumberOf(int64(numFiles), "file"), job.Out, model.Size(size), verb)
 }
 

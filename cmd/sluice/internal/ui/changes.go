@@ -20,10 +20,10 @@ func changedRows(c *model.RowChanges, m model.Mode) string {
 	case model.ModeCompact:
 		return counted(c.Removed, "duplicate") + " removed"
 	case model.ModeUpsert:
-		return fmt.Sprintf("%s inserted, %s replaced, %s superseded, %s removed", Count(c.Inserted), Count(c.Replaced),
-			Count(c.Superseded), counted(c.Removed, "stored duplicate"))
+		return fmt.Sprintf("%s inserted, %s replaced, %s skipped as duplicate or outdated, %s removed", Count(c.Inserted),
+			Count(c.Replaced), Count(c.Superseded), counted(c.Removed, "stored duplicate"))
 	default:
-		return fmt.Sprintf("%s inserted, %s superseded", Count(c.Inserted), Count(c.Superseded))
+		return fmt.Sprintf("%s kept, %s removed", Count(c.Inserted), counted(c.Superseded, "duplicate"))
 	}
 }
 

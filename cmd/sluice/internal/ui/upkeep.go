@@ -44,7 +44,7 @@ func Compactions(w io.Writer, parts []layout.Compaction, removesFiles bool) erro
 	}
 	if total.RewriteRows > 0 {
 		changed := lists.Count(parts, func(c layout.Compaction) bool { return c.Rewrite > 0 })
-		p.line("they have %s in %s; a compaction removes no row that readers find", counted(total.RewriteRows, "row"),
+		p.line("these files hold %s in %s; compaction keeps all of these rows", counted(total.RewriteRows, "row"),
 			counted(int64(changed), "partition"))
 	}
 	return p.err
