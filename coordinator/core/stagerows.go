@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
@@ -121,6 +122,10 @@ func (j *job) countStages(r *model.Receipt) {
 		r.EmptyText += in.emptyText
 		r.Hash.Add(in.hash)
 	}
+	r.Hash.Columns = slices.DeleteFunc(r.Hash.Columns, func(c model.ColumnHash) bool {
+		_, isCells := model.CopiedFrom(c.Name) // only tasks have such columns
+		return isCells
+	})
 	if rewritten { // the sums of the columns would lack these rows
 		r.Hash.Columns = nil
 	}

@@ -26,6 +26,11 @@ SINCE = {
             difference=r"duckdb\.csv \S+\.(hash|columns\.(euros|amount)\.)|json\.0\.content_hash",
         ),
         Change(
+            "the receipt does not list the copied cells of a column as another column",
+            sign='"content_hash"',
+            difference=r"json\.\d+\.content_hash\.columns: \[.* became \[",
+        ),
+        Change(
             "an overwrite warns if it leaves less than a tenth of the rows",
             sign="overwrite replaces all rows, so check that the input is complete",
             difference="warnings: '' became 'data_removed'",

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -299,8 +300,8 @@ func contentHash(r model.Receipt) string {
 		return "not computed: all row groups were copied unchanged (use --verify content)"
 	}
 	s := fmt.Sprintf("%s over %s", r.Hash.RowSum, counted(r.Hash.Rows, "row"))
-	if n := len(r.Hash.Columns); n > 0 { // a job that writes stored files again has no sums of columns
-		s += ", " + counted(int64(n), "column")
+	if len(r.Hash.Columns) > 0 { // a job that writes stored files again has no sums of columns
+		s += ", " + hashedColumns(lists.Of(r.Hash.Columns, func(c model.ColumnHash) string { return c.Name }))
 	}
 	if copied > 0 {
 		s += fmt.Sprintf("; without %s in row groups that were copied unchanged", counted(copied, "row"))

@@ -6,14 +6,15 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/verify"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Verify prints a comparison: one line if the datasets are equal, else their differences.
 func Verify(w io.Writer, r *verify.Result) error {
 	p := &printer{w: w}
 	if r.Equal {
-		p.line("equal: %s, %s, content hash %s", counted(r.A.Hash.Rows, "row"), counted(int64(len(r.Columns)), "column"),
-			r.A.Hash.RowSum)
+		names := lists.Of(r.Columns, func(c verify.Column) string { return c.Name })
+		p.line("equal: %s, %s, content hash %s", counted(r.A.Hash.Rows, "row"), hashedColumns(names), r.A.Hash.RowSum)
 		types(p, r)
 		return p.err
 	}
@@ -46,6 +47,16 @@ func Verify(w io.Writer, r *verify.Result) error {
 	}
 	types(p, r)
 	return p.err
+}
+
+// hashedColumns counts the leaves of a hash, and calls them fields if some seem to belong to one struct. The names do
+// not show the number of columns then, because flat columns can be named user.id and user.name, too.
+func hashedColumns(leaves []string) string {
+	columns := lists.Set(lists.Of(leaves, func(path string) string { return strings.Split(path, ".")[0] }))
+	if len(columns) < len(leaves) {
+		return counted(int64(len(leaves)), "field")
+	}
+	return counted(int64(len(leaves)), "column")
 }
 
 // maxValue is the number of bytes of a metadata value that are printed.
