@@ -28,6 +28,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compare"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/node/overview"
 	"github.com/sluice-engine/sluice/node/process"
@@ -342,11 +343,16 @@ type TableOptions struct {
 // VerifyTables is Verify for datasets of which one or both are Iceberg tables, or earlier states of tables. Verify
 // itself accepts the directory of a Delta table.
 func VerifyTables(ctx context.Context, a, b string, t TableOptions, o Options) (*VerifyResult, error) {
-	options := verify.Options{Threads: max(o.Threads, 1), Catalog: t.Catalog, AsOf: t.AsOf,
-		WriterTimeZone: t.WriterTimeZone}
+	spec := JobSpec{Input: []string{a}, Out: b, Catalog: t.Catalog, AsOf: t.AsOf, WriterTimeZone: t.WriterTimeZone}
+	return VerifyJob(ctx, spec, o)
+}
+
+// VerifyJob is Verify for the input and the output of a job. It reads the input with the options of the job, such as
+// DateFormat, Types, Select and Where, and the output as the job writes it.
+func VerifyJob(ctx context.Context, spec JobSpec, o Options) (*VerifyResult, error) {
 	var res *VerifyResult
 	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
-		res, err = verify.Compare(ctx, fsys, a, b, options)
+		res, err = compare.Run(ctx, fsys, spec, verify.Options{Threads: max(o.Threads, 1)})
 		return err
 	})
 	return res, err

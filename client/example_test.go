@@ -128,9 +128,14 @@ func ExampleVerify() {
 	}
 	fmt.Println("equal:", result.Equal)
 	fmt.Println(result.A.Hash.Rows, "and", result.B.Hash.Rows, "rows")
+	if result, err = client.VerifyJob(context.Background(), spec, client.Options{Threads: 2}); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("equal with the options of the job:", result.Equal)
 	// Output:
 	// equal: false
 	// 600 and 400 rows
+	// equal with the options of the job: true
 }
 
 // Publish rows that a program makes.

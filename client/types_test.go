@@ -32,7 +32,7 @@ var functions = map[string]any{
 	"NewWriter": NewWriter, "Connect": Connect, "ConnectTLS": ConnectTLS, "ParseSize": ParseSize,
 	"CompactTable": CompactTable, "CollectTable": CollectTable, "Keep": Keep,
 	"Head": Head, "Convert": Convert, "PlanQueries": PlanQueries, "PlanResume": PlanResume, "PlanCollect": PlanCollect,
-	"Delete": Delete, "DeleteMatching": DeleteMatching,
+	"Delete": Delete, "DeleteMatching": DeleteMatching, "VerifyJob": VerifyJob,
 }
 
 // errorTypes are types that callers look for with errors.As. No signature contains them.

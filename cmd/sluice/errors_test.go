@@ -63,16 +63,17 @@ func TestExitCodes(t *testing.T) {
 func TestAdviceForOtherCommands(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "x/x.csv", "a,b\n1,2\n1,2,3\n")
-	const advice = "sluice: `sluice verify` has no --on-bad-record: write the data with `sluice repartition`, which has it, and use the result\n"
+	const advice = "sluice: `sluice verify` has no --unique-by: write the data with `sluice repartition`, which has it, and use the result\n"
 	r := call{}.run(t, "verify", "x", "x")
 	if r.code != 1 || !strings.Contains(r.stderr, "--on-bad-record rescue") {
 		t.Errorf("got %d, %s; want exit code 1 and --on-bad-record rescue", r.code, r.stderr)
 	}
-	if r := (call{}).run(t, "verify", "x", "x", "--on-bad-record", "skip"); r.code != 2 || r.stderr != advice {
+	if r := (call{}).run(t, "verify", "x", "x", "--unique-by", "a"); r.code != 2 || r.stderr != advice {
 		t.Errorf("got %d, %s; want exit code 2 and the advice %q", r.code, r.stderr, advice)
 	}
 	must(t, "repartition", "x", "--out", "y", "--no-shuffle", "--on-bad-record", "skip", "--progress", "none")
-	must(t, "verify", "y", "y", "--progress", "none")
+	must(t, "verify", "x", "y", "--on-bad-record", "skip", "--progress", "none")
+	wantOutput(t, "name x first", []string{"verify", "y", "x", "--on-bad-record", "skip"})
 	if r := (call{}).run(t, "repartition", "x", "--out", "z", "--no-shuffle"); r.code != 1 ||
 		strings.Contains(r.stderr, "has no") {
 		t.Errorf("got %d, %s; want exit code 1 without the advice", r.code, r.stderr)

@@ -70,6 +70,8 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		base := "StoreOptions"
 		if c.Flags().Lookup(flagOf(tlsKeys[0])) != nil {
 			base = "TLSOptions"
+		} else if verb == "verify" {
+			base = "ReadOptions"
 		}
 		fmt.Fprintf(&b, "\n\nclass %s(%s, total=False):\n    \"\"\"%s\"\"\"\n\n", name, base, help)
 		for _, key := range jobKeys() {
@@ -98,6 +100,10 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	b.WriteString("    max_bytes: Size\n    max_time: str\n    older_than: str\n") // no keys of a job
 	class("ReadOptions", "read", "The options of `read`.",
 		func(f *pflag.Flag) bool { return f.Name != "select" && f.Name != "where" })
+	class("VerifyOptions", "verify", "The options of `verify`.",
+		func(f *pflag.Flag) bool {
+			return slices.Contains([]string{"select", "where", "csv-out-delimiter"}, f.Name)
+		})
 
 	var whole []string
 	c, _, _ := testRoot().Find([]string{"repartition"})

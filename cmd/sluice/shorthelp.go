@@ -152,6 +152,15 @@ var commonFlags = map[string][]flagSummary{
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"read": slices.Concat([]flagSummary{{"limit", "read only the first N rows"}}, readingSummaries),
 	"head": slices.Concat([]flagSummary{{"limit", "show N rows (default 10)"}}, readingSummaries),
+	"verify": {
+		{"select", "compare only COLUMNS; also '* exclude (a)', 'a as b'"},
+		{"where", "compare only the rows of A that match EXPRESSION"},
+		{"type", "set the type of a column of A"},
+		{"date-format", "PATTERN of dates in text, such as %m/%d/%Y"},
+		{"catalog", "find table:NAME in the Iceberg CATALOG"},
+		{"as-of", "read a table as it was at STATE"},
+		jsonSummary,
+	},
 	"coordinator": slices.Concat([]flagSummary{
 		{"data-dir", "save the state of the jobs in DIR"},
 		{"servers", "the number of coordinators: 1, 3 or 5"},

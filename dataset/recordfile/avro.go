@@ -5,9 +5,11 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/avro"
 	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -22,6 +24,20 @@ func (f *File) Schema(in *Input) (*schema.Schema, error) {
 		return nil, err
 	}
 	return f.avro.Schema(), nil
+}
+
+// Columns is Schema for a job that renames columns, or the branches of unions. It also returns the declarations.
+func (f *File) Columns(in *Input, renames model.Renames,
+	asked *declared.Asked) (own *schema.Schema, declarations declared.Columns, err error) {
+	if own, err = f.Schema(in); err != nil || in.Lane != nil { // the readers of the other formats rename the columns
+		return own, nil, err
+	}
+	renames = renames.In(parquet.ColumnNames(own))
+	declarations = declared.Renamed(f.Declared(), renames)
+	if own, err = unify.Renamed(own, renames); err != nil || declarations == nil {
+		return own, nil, err
+	}
+	return asked.NameBranches(own, declarations)
 }
 
 // Declared returns the declarations of the result of Schema; nil unless it is an Avro file.

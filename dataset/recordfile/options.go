@@ -22,8 +22,6 @@ type Input struct {
 	Options formats.Options
 	// Dialects are those of model.JobConf.
 	Dialects []model.Dialect
-	// DialectOf is the number of a file's dialect by its path, for inputs that are not divided into chunks.
-	DialectOf map[string]int
 	// Lane has the columns that all files are read with. It is nil for Avro files, each of which has its own.
 	Lane *arrowlane.Schema
 	// Printed states that the task which reads the rows writes them as text, in their order.

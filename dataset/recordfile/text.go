@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// NewInput returns the options with which jobs and comparisons take a sample of files, and read them. known are columns
-// of other data. They show whether a file has a header, and whether its rows are in a list.
+// NewInput returns the options with which a job takes a sample of files, and reads them. known are columns of other
+// data. They show whether a file has a header, and whether its rows are in a list.
 //
 // The spaces around the names in headers are kept if a known name has some, because earlier versions never removed
 // them.

@@ -24,6 +24,7 @@ import (
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compare"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
@@ -299,7 +300,8 @@ func through(f model.Format) func(t *testing.T, _ sample, in string) string {
 		if err := os.Rename(staged, file); err != nil {
 			t.Fatal(err)
 		}
-		r, err := verify.Compare(t.Context(), vfs.OS, in, file, verify.Options{})
+		r, err := compare.Run(t.Context(), vfs.OS,
+			model.JobSpec{Input: []string{in}, Out: file}, verify.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

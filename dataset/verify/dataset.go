@@ -1,226 +1,133 @@
 package verify
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
-	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/table/datafile"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/formats/record"
-	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// unitBytes is the approximate number of compressed bytes of a file that one goroutine reads.
-const unitBytes = 64 << 20
+// Input is one side of a comparison, as a plan has found it. Compare changes none of its values.
+type Input struct {
+	// Path and AsOf are those of Side.
+	Path, AsOf string
+	Files      []layout.File
+	// Schema has the columns with which all files are read, including those of directory names. Empty marks its leaves
+	// in which no file has a value.
+	Schema *schema.Schema
+	Empty  []bool
+	// InPaths are the columns whose values come from directory names, where "" is null. Untyped are those of them that
+	// neither the files nor an option give a type: their text is converted to the type of the other side.
+	InPaths, Untyped []string
+	// Unseen are the columns of JSON that are in Schema only because the other side has them.
+	Unseen []string
 
-// unit is a part of one file.
-type unit struct {
-	file     int
-	from, to int          // row groups of Parquet
-	bytes    record.Range // of other formats
+	// Records is nil for Parquet files, and Table unless they belong to a table.
+	Records *recordfile.Input
+	Table   *datafile.Table
+	// Metadata is that of Parquet files. Arrow has the Arrow types of the columns, and may be nil.
+	Metadata *filemeta.Collector
+	Arrow    *arrowlane.Columns
+	// TimeParts returns the model.TimeParts that the data set records for its columns. Few comparisons need them.
+	TimeParts func() []string
+
+	// Where, Renames and Asked are the options that select and change rows. Asked is never nil.
+	Where   string
+	Renames model.Renames
+	Asked   *declared.Asked
+	// Advice is added to the errors of reading rows.
+	Advice string
 }
 
-// dirValue is the value of a directory column for one file, as text.
-type dirValue struct {
-	text string
-	null bool
-}
-
-// dataset is one side of a comparison: its files, their common schema, and the columns in directory names.
+// dataset is an Input whose Schema is fitted to the other side.
 type dataset struct {
-	path     string
-	selected []string // the columns that are compared; none for all
-	files    []parquet.Found
-	schema   *schema.Schema
-	empty    []bool // by leaf: no file has a value; nil if this is not known
-	kinds    []kind
-	mu       sync.Mutex // guards kinds while footers are read
-	// fromPath are columns of the files whose values are taken from the names of directories, as a job does.
-	fromPath []string
-	dirs     []string     // names of the directory columns
-	values   [][]dirValue // per file, in the order of dirs
-	// fileNames is the last of dirs if that column has the paths of the files; see filenames.go.
+	Input
+	selected, excluded []string // as in Options
+	// fileNames is the column that has the paths of the files, if no option has named it; see filenames.go.
 	fileNames string
-	units     []unit
-	rows      int64
-	// metadata is the metadata of Parquet files. target, if set, converts values so that equal ones have the same
-	// meaning in both data sets.
-	metadata *filemeta.Collector
-	target   *filemeta.Target
-	// records describes how to read files that are not Parquet. Their number of rows is not known in advance.
-	records *recordfile.Input
-	// rules reads the model.TimeParts in its description, which few comparisons need.
-	rules func() []string
-	// table is nil unless the data set is a table. It then has no directory columns, and may have no files.
-	table *tableRows
+	// target, if set, converts values so that equal ones have the same meaning in both data sets.
+	target  *filemeta.Target
+	where   *filter.Expr      // nil for all rows
+	deletes *datafile.Deletes // nil unless it is a table
 }
 
-// openFiles opens a data set with at least one file: it reads every footer and joins the schemas. rec is nil for
-// Parquet.
-func openFiles(ctx context.Context, fsys vfs.FS, path string, files []parquet.Found, rec *recordfile.Input,
-	opt Options) (*dataset, error) {
-	d := &dataset{path: path, files: files, selected: opt.Select, metadata: new(filemeta.Collector),
-		rules: func() []string { return nil }}
-	if err := d.readDirs(); err != nil {
-		return nil, err
-	}
-	if rec != nil {
-		return d, d.openRecords(ctx, fsys, rec)
-	}
-	return d, d.readFooters(ctx, fsys, opt.Threads)
-}
-
-// readFooters sets the schema and the units of Parquet files.
-func (d *dataset) readFooters(ctx context.Context, fsys vfs.FS, threads int) error {
-	defer parquet.Announce(fsys, d.files, 0)()
-	groups := make([][]parquet.RowGroup, len(d.files))
-	err := parallel.Each(ctx, max(threads, 1), len(d.files), func(i int) (err error) {
-		groups[i], err = d.readFooter(fsys, i)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := d.joinSchemas(); err != nil {
-		return err
-	}
-	for i := range d.files {
-		d.addUnits(i, groups[i])
-	}
-	return nil
-}
-
-// announce announces the files before their rows are read.
-func (d *dataset) announce(fsys vfs.FS) (done func()) {
-	a := parquet.Announcement(d.files, 0)
-	a.Confirm = true
-	if d.records != nil {
-		a.HeadBytes = recordfile.HeadBytes
-	}
-	return vfs.Announce(fsys, a)
-}
-
-func (d *dataset) readFooter(fsys vfs.FS, file int) (groups []parquet.RowGroup, err error) {
-	f, err := parquet.Open(fsys, d.files[file].Path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	for i := range f.NumRowGroups() {
-		rg := f.RowGroup(i)
-		rg.Leaves = nil
-		groups = append(groups, rg)
-	}
-	if d.table != nil { // no listing has found the file
-		d.files[file].Size, d.files[file].ModTime = f.Size(), f.ModTime()
-	} else {
-		d.metadata.Add(file, d.kindOf(f, file), f)
-	}
-	return groups, nil
-}
-
-// addUnits divides a file into units.
-func (d *dataset) addUnits(file int, groups []parquet.RowGroup) {
-	u := unit{file: file}
-	bytes := int64(0)
-	for i, rg := range groups {
-		d.rows += rg.Rows
-		bytes += rg.Bytes
-		u.to = i + 1
-		if bytes >= unitBytes || u.to == len(groups) {
-			d.units = append(d.units, u)
-			u, bytes = unit{file: file, from: i + 1}, 0
+// newDataset returns a data set that reads only the columns which are compared, or which select rows.
+func newDataset(fsys vfs.FS, in Input, opt Options) (d *dataset, err error) {
+	d = &dataset{Input: in, selected: opt.Select, excluded: opt.Exclude}
+	needed := lists.Filter(parquet.ColumnNames(in.Schema), d.selects)
+	if in.Where != "" {
+		if d.where, err = filter.Parse(in.Where); err != nil {
+			return nil, err
 		}
+		needed = append(needed, d.where.Columns()...)
 	}
+	if len(opt.Select)+len(opt.Exclude) > 0 {
+		kept, err := unify.Keep(unify.Input{Schema: in.Schema, Empty: in.Empty}, needed)
+		if err != nil {
+			return nil, err
+		}
+		d.Schema, d.Empty = kept.Schema, kept.Empty
+	}
+	if in.Table != nil {
+		all := lists.Of(in.Files, func(f layout.File) datafile.File { return datafile.File{Path: f.Path, Table: f.Table} })
+		d.deletes = in.Table.Deletes(all, datafile.Options{FS: fsys, Threads: opt.Threads, MemoryBytes: deletesMemory})
+	}
+	return d, nil
 }
 
-// readDirs reads the directory columns from the files' paths. All files must have the same ones.
-func (d *dataset) readDirs() error {
-	d.values = make([][]dirValue, len(d.files))
-	for i, f := range d.files {
-		var names []string
-		levels := strings.Split(f.RelPath, "/")
-		for _, level := range levels[:len(levels)-1] {
-			column, text, null, ok := hive.ParseDir(level)
-			if !ok {
-				continue
-			}
-			names = append(names, column)
-			d.values[i] = append(d.values[i], dirValue{text: text, null: null || text == ""})
-		}
-		if i == 0 {
-			d.dirs = names
-		} else if !slices.Equal(names, d.dirs) {
-			return model.Failf(model.ReasonInput,
-				"the files of %s have different partition columns, so they cannot be compared as one data set: %s is below %s, %s below %s",
-				d.path, d.files[0].RelPath, dirList(d.dirs), f.RelPath, dirList(names))
-		}
-	}
-	for i, name := range d.dirs {
-		if slices.Contains(d.dirs[:i], name) {
-			return model.Failf(model.ReasonInput, "%s: %s has the column %s twice in its path", d.path, d.files[0].RelPath, name)
-		}
-	}
-	return nil
-}
+// deletesMemory is the budget for the deleted rows of each side.
+const deletesMemory = 256 << 20
 
-func dirList(names []string) string {
-	if len(names) == 0 {
-		return "no partition directory"
-	}
-	return strings.Join(names, "=…/") + "=…"
+// selects reports whether a column is compared.
+func (d *dataset) selects(name string) bool {
+	same := func(other string) bool { return strings.EqualFold(other, name) }
+	return (len(d.selected) == 0 || slices.ContainsFunc(d.selected, same)) && !slices.Contains(d.excluded, name)
 }
 
 // side describes the data set in a result.
 func (d *dataset) side(hash model.ContentHash) Side {
-	s := Side{Path: d.path, Files: len(d.files), Hash: hash}
-	if d.table != nil {
-		s.AsOf = d.table.asOf
-	}
-	return s
+	return Side{Path: d.Path, Files: len(d.Files), Hash: hash, AsOf: d.AsOf}
 }
 
-// field returns the index of a top-level column in the files' schema, -1 if there is none.
-func (d *dataset) field(name string) int { return d.schema.Root().FieldIndexByName(name) }
+// field returns the index of a top-level column in the schema; -1 if there is none, or if it is untyped.
+func (d *dataset) field(name string) int {
+	if slices.Contains(d.Untyped, name) {
+		return -1
+	}
+	return d.Schema.Root().FieldIndexByName(name)
+}
 
-// columns returns the names of all columns: those in the files, then those in directory names. For a column that is in
-// both, see fromPath.
+// columns returns the names of the columns that are compared: those with a type, then the untyped ones.
 func (d *dataset) columns() ([]string, error) {
-	var names []string
-	root := d.schema.Root()
-	for i := range root.NumFields() {
-		name := root.Field(i).Name()
-		if slices.Contains(names, name) {
-			return nil, model.Failf(model.ReasonInput, "%s has two columns %q", d.path, name)
-		}
-		if d.selects(name) {
-			names = append(names, name)
+	names := slices.Concat(lists.Without(parquet.ColumnNames(d.Schema), d.Untyped), d.Untyped)
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
+			return nil, model.Failf(model.ReasonInput, "%s has two columns %q", d.Path, name)
 		}
 	}
-	for _, name := range d.dirs {
-		if d.field(name) < 0 && d.selects(name) {
-			names = append(names, name)
-		}
-	}
-	return names, nil
+	return lists.Filter(names, d.selects), nil
 }
 
 // leaves returns the ordinals of the leaves of a top-level column.
 func (d *dataset) leaves(field int) []int {
 	var out []int
-	node := d.schema.Root().Field(field)
-	for i := range d.schema.NumColumns() {
-		if d.schema.ColumnRoot(i) == node {
+	node := d.Schema.Root().Field(field)
+	for i := range d.Schema.NumColumns() {
+		if d.Schema.ColumnRoot(i) == node {
 			out = append(out, i)
 		}
 	}
@@ -229,5 +136,5 @@ func (d *dataset) leaves(field int) []int {
 
 // describe returns the type of a top-level column, for a message.
 func (d *dataset) describe(field int) string {
-	return fmt.Sprintf("%s in %s", parquet.Describe(d.schema.Root().Field(field)), d.path)
+	return fmt.Sprintf("%s in %s", parquet.Describe(d.Schema.Root().Field(field)), d.Path)
 }

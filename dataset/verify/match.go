@@ -18,9 +18,9 @@ import (
 
 // source is the place of a column on one side: a leaf of its files, or a directory column.
 type source struct {
-	leaf, dir int // one of them is -1
-	column    *schema.Column
-	times     *hive.Times // set if the leaf has times, and the other side has directories that are computed from them
+	leaf   int // -1 for an untyped column of directory names
+	column *schema.Column
+	times  *hive.Times // set if the leaf has times, and the other side has directories that are computed from them
 	// parser is set with times if the other side is a table, which has the results with the type of column.
 	parser *spark.Leaf
 	// periods is set for a directory column with periods of pandas.
@@ -54,8 +54,8 @@ func match(a, b *dataset) (*matching, error) {
 	for _, name := range a.selected {
 		same := func(n string) bool { return strings.EqualFold(n, name) }
 		if !slices.ContainsFunc(namesA, same) && !slices.ContainsFunc(namesB, same) {
-			return nil, model.Failf(model.ReasonUser, "--select names column %q, which neither %s nor %s has", name, a.path,
-				b.path)
+			return nil, model.Failf(model.ReasonUser, "--select names column %q, which neither %s nor %s has", name, a.Path,
+				b.Path)
 		}
 	}
 	m := &matching{}
@@ -69,21 +69,21 @@ func match(a, b *dataset) (*matching, error) {
 			continue
 		}
 		if fa, fb := a.field(name), b.field(name); fa >= 0 && fb >= 0 &&
-			otherPlaces(a.schema.Root().Field(fa), b.schema.Root().Field(fb)) {
+			otherPlaces(a.Schema.Root().Field(fa), b.Schema.Root().Field(fb)) {
 			m.places = append(m.places,
-				filemeta.Difference{Column: name, A: parquet.Describe(a.schema.Root().Field(fa)),
-					B: parquet.Describe(b.schema.Root().Field(fb))})
+				filemeta.Difference{Column: name, A: parquet.Describe(a.Schema.Root().Field(fa)),
+					B: parquet.Describe(b.Schema.Root().Field(fb))})
 			la, lb := a.leaves(fa)[0], b.leaves(fb)[0]
 			m.columns = append(m.columns,
-				pair{name: name, side: [2]source{{leaf: la, dir: -1, column: a.schema.Column(la)},
-					{leaf: lb, dir: -1, column: b.schema.Column(lb)}}})
+				pair{name: name, side: [2]source{{leaf: la, column: a.Schema.Column(la)},
+					{leaf: lb, column: b.Schema.Column(lb)}}})
 			continue
 		}
 		pairs, err := matchColumn(a, b, name)
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(a.fromPath, name) || slices.Contains(b.fromPath, name) {
+		if slices.Contains(a.InPaths, name) || slices.Contains(b.InPaths, name) {
 			pairs[0].dir = true // such columns are flat
 		}
 		m.columns = append(m.columns, pairs...)
@@ -100,7 +100,7 @@ func match(a, b *dataset) (*matching, error) {
 		}
 	}
 	if len(m.columns) == 0 {
-		return nil, model.Failf(model.ReasonUser, "%s and %s have no column in common", a.path, b.path)
+		return nil, model.Failf(model.ReasonUser, "%s and %s have no column in common", a.Path, b.Path)
 	}
 	return m, nil
 }
@@ -112,9 +112,8 @@ func matchColumn(a, b *dataset, name string) ([]pair, error) {
 		return matchFields(a, b, fa, fb)
 	case fa < 0 && fb < 0:
 		// Both sides have text without a type.
-		text := textColumn(name)
-		s := func(d *dataset) source { return source{leaf: -1, dir: slices.Index(d.dirs, name), column: text} }
-		return []pair{{name: name, side: [2]source{s(a), s(b)}, dir: true}}, nil
+		s := source{leaf: -1, column: textColumn(name)}
+		return []pair{{name: name, side: [2]source{s, s}, dir: true}}, nil
 	}
 	files := a
 	dirs := b
@@ -125,20 +124,16 @@ func matchColumn(a, b *dataset, name string) ([]pair, error) {
 		field = fb
 	}
 	leaves := files.leaves(field)
-	if files.schema.Root().Field(field).Type() != schema.Primitive ||
-		files.schema.Column(leaves[0]).MaxRepetitionLevel() > 0 {
+	if files.Schema.Root().Field(field).Type() != schema.Primitive ||
+		files.Schema.Column(leaves[0]).MaxRepetitionLevel() > 0 {
 		return nil, model.Failf(model.ReasonUser,
 			"column %q cannot be compared: it is nested (%s), but in %s it is a directory name",
-			name, files.describe(field), dirs.path)
+			name, files.describe(field), dirs.Path)
 	}
-	column := files.schema.Column(leaves[0])
-	periods, err := files.periodsOf(name)
-	if err != nil {
-		return nil, err
-	}
+	column := files.Schema.Column(leaves[0])
 	p := pair{name: name, dir: true}
-	p.side[0] = source{leaf: leaves[0], dir: -1, column: column}
-	p.side[1] = source{leaf: -1, dir: slices.Index(dirs.dirs, name), column: column, periods: periods}
+	p.side[0] = source{leaf: leaves[0], column: column}
+	p.side[1] = source{leaf: -1, column: column, periods: files.periodsOf(name)}
 	if files == b {
 		p.side[0], p.side[1] = p.side[1], p.side[0]
 	}
@@ -149,19 +144,19 @@ func matchColumn(a, b *dataset, name string) ([]pair, error) {
 // side and required on the other. Nested columns must be equal except for field ids, because their levels are part of
 // the hash.
 func matchFields(a, b *dataset, fa, fb int) ([]pair, error) {
-	na, nb := a.schema.Root().Field(fa), b.schema.Root().Field(fb)
+	na, nb := a.Schema.Root().Field(fa), b.Schema.Root().Field(fb)
 	la, lb := a.leaves(fa), b.leaves(fb)
 	same := len(la) == len(lb) && parquet.Describe(na) == parquet.Describe(nb) && na.Type() == nb.Type()
 	flat := na.Type() == schema.Primitive
 	var out []pair
 	for i := 0; same && i < len(la); i++ {
-		ca, cb := a.schema.Column(la[i]), b.schema.Column(lb[i])
+		ca, cb := a.Schema.Column(la[i]), b.Schema.Column(lb[i])
 		same = ca.Path() == cb.Path() && ca.MaxRepetitionLevel() == cb.MaxRepetitionLevel() &&
 			ca.PhysicalType() == cb.PhysicalType() && fixedLength(ca) == fixedLength(cb) &&
 			parquet.Describe(ca.SchemaNode()) == parquet.Describe(cb.SchemaNode()) &&
 			(flat || ca.MaxDefinitionLevel() == cb.MaxDefinitionLevel())
 		out = append(out, pair{name: ca.Path(),
-			side: [2]source{{leaf: la[i], dir: -1, column: ca}, {leaf: lb[i], dir: -1, column: cb}}})
+			side: [2]source{{leaf: la[i], column: ca}, {leaf: lb[i], column: cb}}})
 	}
 	if !same {
 		return nil, model.Failf(model.ReasonUser, "column %q cannot be compared: %s but %s%s", na.Name(), a.describe(fa),
@@ -213,16 +208,4 @@ func (m *matching) hasher(side int) (*contenthash.Hasher, error) {
 		}
 	}
 	return h, nil
-}
-
-// parseDir converts the text of a directory to the column's type.
-func parseDir(column *schema.Column, v dirValue) ([]byte, error) {
-	if v.null {
-		return nil, nil
-	}
-	leaf, err := spark.NewLeaf(column)
-	if err != nil {
-		return nil, err
-	}
-	return leaf.ParseString(nil, v.text)
 }

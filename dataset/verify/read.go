@@ -7,8 +7,10 @@ import (
 	"io"
 
 	"github.com/sluice-engine/sluice/columns/contenthash"
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
-	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -17,71 +19,65 @@ import (
 // batchRows is the number of rows of a leaf that are decoded at a time.
 const batchRows = 16 << 10
 
-// reader hashes the units of one side.
+// reader hashes the rows of one side.
 type reader struct {
-	fsys     vfs.FS
-	data     *dataset
-	columns  []pair
-	side     int
-	hasher   *contenthash.Hasher
-	progress *progress
+	columns []pair
+	side    int
+	hasher  *contenthash.Hasher
+	where   *filter.Filter // nil for all rows
 	// spares has readers whose buffers are used again. It may be nil.
 	spares *parallel.Spares[unify.Reader]
 }
 
-// start adds a goroutine for every unit of the data set to the group.
-func (r *reader) start(ctx context.Context, g *parallel.Group) {
-	for _, u := range r.data.units {
-		g.Go(func() error { return r.read(ctx, u) })
-	}
-}
-
-func (r *reader) read(ctx context.Context, u unit) (err error) {
-	if r.data.records != nil {
-		return r.readRecords(ctx, u)
-	}
-	found := r.data.files[u.file]
-	f, err := parquet.Open(r.fsys, found.Path)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if f.Size() != found.Size || f.ModTime() != found.ModTime {
-		return model.Failf(model.ReasonInput,
-			"%s changed while it was read: run the comparison again when no program writes to it", found.Path)
-	}
-	as, err := r.data.bind(ctx, f, u.file)
-	if err != nil {
-		return err
+// start adds a goroutine for every unit of one side of a matching to g. The hasher has the sum when they have ended.
+func (d *dataset) start(ctx context.Context, fsys vfs.FS, g *parallel.Group, m *matching, side int,
+	p *progress) (_ *contenthash.Hasher, err error) {
+	r := &reader{columns: m.columns, side: side}
+	if r.hasher, err = m.hasher(side); err != nil {
+		return nil, err
 	}
 	var leaves []int
-	for _, c := range r.columns {
-		if leaf := c.side[r.side].leaf; leaf >= 0 {
+	for _, c := range m.columns {
+		if leaf := c.side[side].leaf; leaf >= 0 {
 			leaves = append(leaves, leaf)
 		}
 	}
-	_, release := as.Pin(u.from, leaves)
-	for rg := u.from; rg < u.to; rg++ {
-		done := release
-		if rg+1 < u.to {
-			_, release = as.Pin(rg+1, leaves)
+	if d.where != nil {
+		if r.where, err = d.where.Bind(d.Schema); err != nil {
+			return nil, err
 		}
-		if err := r.rowGroup(ctx, as, u.file, rg); err != nil {
-			return err
-		}
-		done()
-		r.progress.add(f.RowGroup(rg).Rows)
+		leaves = append(leaves, r.where.Leaves()...)
 	}
-	return nil
+	hash := func(rows group) error {
+		defer p.add(rows.rows+rows.deleted, d.Records == nil)
+		return r.hash(ctx, rows)
+	}
+	for _, u := range d.units() {
+		g.Go(func() error { return Advise(d.eachGroup(ctx, fsys, u, leaves, hash), d.Advice) })
+	}
+	return r.hasher, nil
 }
 
-// rowGroup reads one leaf after another, so that only one column chunk is in memory. The hashes of the rows are kept in
+// Advise adds advice, which may be empty, to an error that is due to the content of a file.
+func Advise(err error, advice string) error {
+	if f, ok := errors.AsType[*model.Failure](err); ok && f.Reason == model.ReasonInput && advice != "" {
+		return model.Failf(f.Reason, "%w; %s", err, advice).WithCode(f.Code)
+	}
+	return err
+}
+
+// batch has the hashes of the rows of a part of a group.
+type batch struct {
+	*contenthash.Batch
+	kept []uint32 // the rows that meet the condition, if there is one
+}
+
+// hash reads one leaf after another, so that only one column chunk is in memory. The hashes of the rows are kept in
 // batches until the last leaf has been added.
-func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) error {
-	rows := f.Rows(rg)
-	var batches []*contenthash.Batch
-	for left := rows; left > 0; left -= batchRows {
-		batches = append(batches, r.hasher.Batch(int(min(left, batchRows))))
+func (r *reader) hash(ctx context.Context, g group) error {
+	batches, err := r.batches(g)
+	if err != nil {
+		return err
 	}
 	lr := new(unify.Reader)
 	if r.spares != nil {
@@ -92,14 +88,10 @@ func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) erro
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		src := r.columns[i].side[r.side]
-		var err error
-		if src.leaf >= 0 {
-			if *lr, err = f.ReadLeaf(rg, src.leaf, *lr); err == nil {
-				err = addLeaf(*lr, f, rg, src, i, batches)
-			}
-		} else {
-			err = r.addDir(src, file, i, batches)
+		if leaf := r.columns[i].side[r.side].leaf; leaf < 0 {
+			err = r.addDir(g, i, batches)
+		} else if *lr, err = g.readLeaf(leaf, *lr); err == nil {
+			err = r.addLeaf(*lr, g, i, batches)
 		}
 		if err != nil {
 			return err
@@ -113,13 +105,49 @@ func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) erro
 	return nil
 }
 
-func addLeaf(lr unify.Reader, f *unify.File, rg int, src source, i int, batches []*contenthash.Batch) error {
+// batches divides a group, and finds the rows that meet the condition.
+func (r *reader) batches(g group) (all []batch, err error) {
+	var readers []unify.Reader
+	if r.where != nil {
+		readers = make([]unify.Reader, len(r.where.Leaves()))
+		for i, leaf := range r.where.Leaves() {
+			if readers[i], err = g.readLeaf(leaf, nil); err != nil {
+				return nil, err
+			}
+		}
+	}
+	vectors := make([]*vector.Vector, len(readers))
+	for left := g.rows; left > 0; left -= batchRows {
+		b, rows := batch{}, int(min(left, batchRows))
+		for i := range readers {
+			if vectors[i], err = readers[i].Next(rows); err != nil {
+				return nil, err
+			}
+		}
+		if r.where != nil {
+			b.kept = r.where.Select(vectors, rows, 0, nil)
+			rows = len(b.kept)
+		}
+		b.Batch = r.hasher.Batch(rows)
+		all = append(all, b)
+	}
+	return all, nil
+}
+
+func (r *reader) addLeaf(lr unify.Reader, g group, i int, batches []batch) error {
+	var kept vector.Vector
 	for _, b := range batches {
 		v, err := lr.Next(batchRows)
 		if err != nil {
 			return err
 		}
-		if err := b.Add(i, src.convert(v)); err != nil {
+		if r.where != nil {
+			kept.SetLeaf(v.Leaf)
+			kept.AppendRows(v, b.kept, 0)
+			kept.Index()
+			v = &kept
+		}
+		if err := b.Add(i, r.columns[i].side[r.side].convert(v)); err != nil {
 			return err
 		}
 	}
@@ -129,19 +157,22 @@ func addLeaf(lr unify.Reader, f *unify.File, rg int, src source, i int, batches 
 	case errors.Is(err, io.EOF):
 		return nil
 	case err == nil:
-		return model.Failf(model.ReasonInternal, "%s: row group %d returns more rows than its footer states", f.Name(), rg)
+		return model.Failf(model.ReasonInternal, "%s: a row group returns more rows than its footer states", g.file.Path)
 	}
 	return err
 }
 
-func (r *reader) addDir(src source, file, i int, batches []*contenthash.Batch) error {
-	dv := r.data.values[file][src.dir]
-	value, err := src.value(dv)
-	if err != nil {
-		return fmt.Errorf("%s: %w", r.data.files[file].Path, err)
+func (r *reader) addDir(g group, i int, batches []batch) (err error) {
+	text, null, _ := hive.Value(g.file.RelPath, r.columns[i].name)
+	null = null || text == ""
+	var value []byte
+	if !null {
+		if value, err = r.columns[i].side[r.side].value(text); err != nil {
+			return fmt.Errorf("%s: %w", g.file.Path, err)
+		}
 	}
 	for _, b := range batches {
-		if err := b.AddConstant(i, value, dv.null); err != nil {
+		if err := b.AddConstant(i, value, null); err != nil {
 			return err
 		}
 	}

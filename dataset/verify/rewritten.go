@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -93,7 +94,7 @@ func hashStored(ctx context.Context, crew *parallel.Crew, fsys vfs.FS, path stri
 		return sum, err
 	}
 	for i, leaf := range parquet.Leaves(f.Schema()) {
-		r.columns = append(r.columns, pair{side: [2]source{{leaf: i, dir: -1, column: leaf}}})
+		r.columns = append(r.columns, pair{side: [2]source{{leaf: i, column: leaf}}})
 	}
 	stored, err := unify.NewFile(f, f.Schema(), "")
 	if err != nil {
@@ -102,7 +103,7 @@ func hashStored(ctx context.Context, crew *parallel.Crew, fsys vfs.FS, path stri
 	err = crew.Each(f.NumRowGroups(), func(rg int) error {
 		_, release := stored.Pin(rg, nil)
 		defer release()
-		return r.rowGroup(ctx, stored, 0, rg)
+		return r.hash(ctx, groupOf(stored, &layout.File{Path: path}, rg))
 	})
 	all := r.hasher.Sum()
 	return model.ContentHash{Rows: all.Rows, RowSum: all.RowSum}, err

@@ -17,11 +17,10 @@ import (
 // matchTimes compares the directories that a job made for an item of partition_by such as day(ts), named ts_day, with
 // the times on the other side, which has no such column. ok is false for other columns.
 func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
-	if dirs.table != nil {
+	if dirs.Table != nil {
 		return matchComputed(dirs, other, name)
 	}
-	dir := slices.Index(dirs.dirs, name)
-	if dir < 0 || dirs.field(name) >= 0 {
+	if dirs.field(name) >= 0 {
 		return p, false
 	}
 	for _, part := range dirs.partsFor(name) {
@@ -30,7 +29,7 @@ func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
 			continue
 		}
 		leaf := other.leaves(other.field(column))[0]
-		c := other.schema.Column(leaf)
+		c := other.Schema.Column(leaf)
 		if len(c.ColumnPath()) != 1 || c.MaxRepetitionLevel() > 0 {
 			continue
 		}
@@ -40,15 +39,15 @@ func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
 		}
 		text := textColumn(name)
 		return pair{name: name, dir: true,
-			side: [2]source{{leaf: -1, dir: dir, column: text}, {leaf: leaf, dir: -1, column: text, times: times}}}, true
+			side: [2]source{{leaf: -1, column: text}, {leaf: leaf, column: text, times: times}}}, true
 	}
 	return p, false
 }
 
 // partsFor returns the rule that the description of the data set has for a column, or else those that its name shows.
 func (d *dataset) partsFor(name string) (parts []model.TimePart) {
-	if i := slices.Index(model.DirectoryColumns(d.rules()), name); i >= 0 {
-		part, _ := model.ParseTimePart(d.rules()[i])
+	if i := slices.Index(model.DirectoryColumns(d.TimeParts()), name); i >= 0 {
+		part, _ := model.ParseTimePart(d.TimeParts()[i])
 		return []model.TimePart{part}
 	}
 	for _, unit := range model.TimeUnits {
@@ -61,20 +60,20 @@ func (d *dataset) partsFor(name string) (parts []model.TimePart) {
 
 // matchComputed is matchTimes for a column that a table records as a part of a time.
 func matchComputed(table, other *dataset, name string) (p pair, ok bool) {
-	i := slices.Index(model.DirectoryColumns(table.table.parts), name)
-	if i < 0 || !unify.Derives(table.schema, table.table.parts[i]) {
+	i := slices.Index(model.DirectoryColumns(table.TimeParts()), name)
+	if i < 0 || !unify.Derives(table.Schema, table.TimeParts()[i]) {
 		return p, false
 	}
-	part, _ := model.ParseTimePart(table.table.parts[i])
-	own, leaf := parquet.LeafIndex(table.schema, name), parquet.LeafIndex(other.schema, part.Column)
-	if own < 0 || leaf < 0 || other.schema.Column(leaf).MaxRepetitionLevel() > 0 {
+	part, _ := model.ParseTimePart(table.TimeParts()[i])
+	own, leaf := parquet.LeafIndex(table.Schema, name), parquet.LeafIndex(other.Schema, part.Column)
+	if own < 0 || leaf < 0 || other.Schema.Column(leaf).MaxRepetitionLevel() > 0 {
 		return p, false
 	}
-	column := table.schema.Column(own)
-	times, errTimes := hive.NewTimes(other.schema.Column(leaf), part)
+	column := table.Schema.Column(own)
+	times, errTimes := hive.NewTimes(other.Schema.Column(leaf), part)
 	parser, errParser := spark.NewLeaf(column)
-	return pair{name: name, side: [2]source{{leaf: own, dir: -1, column: column},
-		{leaf: leaf, dir: -1, column: column, times: times, parser: parser}}}, errTimes == nil && errParser == nil
+	return pair{name: name, side: [2]source{{leaf: own, column: column},
+		{leaf: leaf, column: column, times: times, parser: parser}}}, errTimes == nil && errParser == nil
 }
 
 // convert returns the values of the source for a batch of its leaf.

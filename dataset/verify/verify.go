@@ -1,10 +1,14 @@
 // Package verify compares two data sets. They are equal if they contain the same rows, in any order and in any files
 // and directories.
+//
+// It finds neither files nor types: package node/compare has the planner do that. It reads the rows without the code of
+// tasks, so that a fault of the shuffle cannot hide itself.
 package verify
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
@@ -13,7 +17,6 @@ import (
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/internal/parallel"
-	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -26,20 +29,10 @@ type Options struct {
 	// Progress, if set, is called with the number of rows of both sides that were read, and their total number. Calls
 	// do not overlap.
 	Progress func(done, total int64)
-	// PlainFiles ignores the logs of tables and reads all of their files.
-	PlainFiles bool
-	// Catalog is that of model.JobSpec. With it, a side such as "table:db.events" is a table in the catalog.
-	Catalog string
-	// AsOf selects the state of the sides that are tables, as in model.JobSpec. If both sides are the same table, it
-	// applies to the first, and the second is the current state.
-	AsOf string
-	// WriterTimeZone is that of model.JobSpec.
-	WriterTimeZone string
-	// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
-	// model.PreferPath.
-	Prefer model.Prefer
 	// Select names the columns to compare, regardless of case. Others are ignored. None means all.
 	Select []string
+	// Exclude names columns that are ignored.
+	Exclude []string
 }
 
 // Side describes one side of a comparison.
@@ -90,24 +83,26 @@ type Result struct {
 	FileNameColumn string `json:"file_name_column,omitempty"`
 }
 
-// Compare reads two data sets, each a directory, a file or a table, and compares the number of rows, a hash per column
-// and a hash over whole rows (package contenthash). Columns are matched by name. Directories such as type=appOpen are a
-// column; its text is converted to the type that the column has on the other side, and "" equals null there. Files that
-// readers ignore, such as _SUCCESS and _sluice, are ignored.
-//
-// Files of one side may have different schemas: a column that a file lacks is null there. Columns with other types on
-// the other side are compared in a type that stores the values of both.
+// Compare reads two data sets, and compares the number of rows, a hash per column and a hash over whole rows (package
+// contenthash). Columns are matched by name. Those with other types on the other side are compared in a type that
+// stores the values of both.
 //
 // Different data sets are not an error. If they cannot be compared, because a column has incompatible types, the error
 // is a *model.Failure.
-func Compare(ctx context.Context, fsys vfs.FS, a, b string, opt Options) (*Result, error) {
+func Compare(ctx context.Context, fsys vfs.FS, inputs [2]Input, opt Options) (_ *Result, err error) {
 	if opt.Threads <= 0 {
 		opt.Threads = runtime.GOMAXPROCS(0)
 	}
-	a, b = weburl.Name(a), weburl.Name(b)
-	sides, err := openBoth(ctx, fsys, [2]string{a, b}, opt)
-	if err != nil {
-		return nil, err
+	var sides [2]*dataset
+	for i, in := range inputs {
+		if sides[i], err = newDataset(fsys, in, opt); err != nil {
+			return nil, err
+		}
+	}
+	for i, d := range sides {
+		if err := d.addFileNames(ctx, fsys, sides[1-i]); err != nil {
+			return nil, err
+		}
 	}
 	meaning, err := compareMeaning(sides)
 	if err != nil {
@@ -127,18 +122,16 @@ func Compare(ctx context.Context, fsys vfs.FS, a, b string, opt Options) (*Resul
 // hashBoth reads both sides with one pool of goroutines.
 func hashBoth(ctx context.Context, fsys vfs.FS, sides [2]*dataset, m *matching,
 	opt Options) (out [2]model.ContentHash, err error) {
-	p := &progress{tell: opt.Progress, total: sides[0].rows + sides[1].rows}
+	p := &progress{tell: opt.Progress, total: sides[0].storedRows() + sides[1].storedRows()}
 	g, ctx := parallel.WithContext(ctx)
 	g.SetLimit(opt.Threads)
 	defer sides[1].announce(fsys)()
 	defer sides[0].announce(fsys)() // the latest announcement of a file applies first
 	var hashers [2]*contenthash.Hasher
 	for i, d := range sides {
-		if hashers[i], err = m.hasher(i); err != nil {
-			return out, err
+		if hashers[i], err = d.start(ctx, fsys, g, m, i, p); err != nil {
+			return out, errors.Join(err, g.Wait())
 		}
-		r := &reader{fsys: fsys, data: d, columns: m.columns, side: i, hasher: hashers[i], progress: p}
-		r.start(ctx, g)
 	}
 	if err := g.Wait(); err != nil {
 		return out, err
@@ -211,18 +204,16 @@ type progress struct {
 	done, total int64
 }
 
-func (p *progress) add(rows int64) { p.more(rows, 0) }
-
-// found adds rows that are not included in the total yet.
-func (p *progress) found(rows int64) { p.more(rows, rows) }
-
-func (p *progress) more(rows, total int64) {
+// add reports rows that were read. known states that the total includes them already.
+func (p *progress) add(rows int64, known bool) {
 	if p.tell == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.done += rows
-	p.total += total
+	if !known {
+		p.total += rows
+	}
 	p.tell(p.done, p.total)
 }

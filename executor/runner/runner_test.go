@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compare"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -64,7 +65,8 @@ func TestReportedHashIsTheHashOfTheOutput(t *testing.T) {
 	for _, p := range []model.Partitioning{byPair, byHash} {
 		j := newJob(t, files, 2, p)
 		j.runAll(t)
-		res, err := verify.Compare(t.Context(), vfs.OS, filepath.Dir(files[0]), j.conf.Out, verify.Options{Threads: 2})
+		res, err := compare.Run(t.Context(), vfs.OS,
+			model.JobSpec{Input: []string{filepath.Dir(files[0])}, Out: j.conf.Out}, verify.Options{Threads: 2})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compare"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/node/scan"
 	"github.com/sluice-engine/sluice/storage"
@@ -46,8 +47,8 @@ var readers = map[string]func(t *testing.T, fsys vfs.FS) (int64, error){
 		return rows, r.Err()
 	},
 	"verify": func(t *testing.T, fsys vfs.FS) (int64, error) {
-		r, err := verify.Compare(t.Context(), fsys, "s3://lake/in", "s3://lake/one",
-			verify.Options{Threads: 1, Select: []string{"type"}})
+		spec := model.JobSpec{Input: []string{"s3://lake/in"}, Out: "s3://lake/one", Select: []string{"type"}}
+		r, err := compare.Run(t.Context(), fsys, spec, verify.Options{Threads: 1})
 		if err != nil {
 			return 0, err
 		}

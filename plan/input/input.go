@@ -77,6 +77,16 @@ func SurveyFor(ctx context.Context, r survey.Request, out output.Output) (*surve
 	return s, err
 }
 
+// List is the first half of Survey for a job without an output. The caller can look at the files, and complete the
+// request, before it gives both to survey.Run.
+func List(ctx context.Context, r *survey.Request) (listing.Listing, error) {
+	in, err := findInput(ctx, r)
+	if err != nil {
+		return listing.Listing{}, err
+	}
+	return in.list(ctx, r, "")
+}
+
 // newRows surveys the rows that a job brings to its output.
 func newRows(ctx context.Context, r survey.Request, out output.Output) (s *survey.Survey, err error) {
 	// A table is read before the input, which can be the same table: the commit then detects all rows that arrive after
@@ -117,10 +127,8 @@ func newRows(ctx context.Context, r survey.Request, out output.Output) (s *surve
 // listings to the request.
 func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 	to *totable.Output) (s *survey.Survey, err error) {
-	var files listing.Listing
-	if in.ofTable != nil {
-		files = *in.ofTable
-	} else if files, r.Notes, err = listing.List(ctx, r.FS, &r.Job, in.paths, dir); err != nil {
+	files, err := in.list(ctx, r, dir)
+	if err != nil {
 		return nil, err
 	}
 	// The output is examined before the footers of the input, because text is read with the output's types and forms.

@@ -23,6 +23,16 @@ type found struct {
 	paths tableformat.Input
 }
 
+// list returns the files of the input, and adds the notes about them to the request. dir is the directory of an output
+// of plain files, or "".
+func (in found) list(ctx context.Context, r *survey.Request, dir string) (files listing.Listing, err error) {
+	if in.ofTable != nil {
+		return *in.ofTable, nil
+	}
+	files, r.Notes, err = listing.List(ctx, r.FS, &r.Job, in.paths, dir)
+	return files, err
+}
+
 // findInput decides whether the input of a job is a table, and then completes the request. The search that keeps the
 // files of tables out of a listing also finds a table at a path, so plain files need no request for that.
 func findInput(ctx context.Context, r *survey.Request) (in found, err error) {
@@ -57,6 +67,7 @@ func findInput(ctx context.Context, r *survey.Request) (in found, err error) {
 		return in, err
 	}
 	r.Table, r.TableParts = files.Reading, files.TimeParts
+	r.TableProperties = files.Properties
 	r.Notes = append(r.Notes, files.Notes...)
 	in.ofTable = &listing.Listing{Files: files.Found}
 	return in, nil

@@ -47,6 +47,10 @@ type Request struct {
 	Unified *existing.DataSet
 	// TableParts are the model.TimeParts that an input which is a table records for its columns.
 	TableParts []string
+	// TableProperties are those of an input that is a table.
+	TableProperties map[string]string
+	// Counterpart is set for schemas.ForComparison.
+	Counterpart *footers.Counterpart
 	// QueryForms is set for an input of a query. It returns the forms in which earlier jobs have read text.
 	QueryForms footers.FormsFunc
 	// Kept are the paths of some files that a compaction does not change. Categories, if set, has read their categories.

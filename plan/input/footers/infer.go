@@ -54,6 +54,9 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 		return err
 	}
 	r.likeFeed(&limits.Feed)
+	if err := r.Counterpart.complete(&limits.Feed); err != nil {
+		return err
+	}
 	if rec.Sample, err = r.sample(ctx, sources, rec, limits); err != nil {
 		return err
 	}

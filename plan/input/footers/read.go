@@ -7,6 +7,7 @@
 //	records.go   other formats; infer.go, feed.go and textcolumns.go determine the types of text
 //	many.go      so many files that executors read them
 //	like.go      text that is read like another dataset
+//	compared.go  text and Arrow files that are compared with another dataset
 //	dataset.go   the footers of the dataset to which a job adds files
 package footers
 
@@ -45,6 +46,8 @@ type Options struct {
 	Forms model.Forms
 	// Like is another dataset, in whose forms text is read. Without Dataset text also gets its types. It may be nil.
 	Like *existing.DataSet
+	// Counterpart is nil unless the rows are read for a comparison.
+	Counterpart *Counterpart
 	// OneOfMany states that the listing has one file of a job, whose other files can have the columns that Job names.
 	OneOfMany bool
 	// Fused states that the job runs without a shuffle, so that one task may read all of a file.

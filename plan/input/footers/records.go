@@ -154,6 +154,9 @@ func (r *recordReader) findColumns(ctx context.Context, found []parquet.Found, s
 	if sc, err = r.withRescued(sc, rec); err != nil {
 		return nil, err
 	}
+	if r.Counterpart != nil && given == nil {
+		return r.comparedColumns(sc, rec, found)
+	}
 	if rec.Lane, err = recordfile.NewLane(sc, rec.Arrow); err != nil || given == nil {
 		return sc, err
 	}

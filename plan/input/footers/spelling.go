@@ -164,15 +164,19 @@ func (r *recordReader) knownColumns(given *schema.Schema) ([]string, error) {
 			names = append(names, parquet.ColumnNames(d.Schema)...)
 		}
 	}
+	for _, column := range r.Counterpart.columns() {
+		names = append(names, column.Name())
+	}
 	return names, nil
 }
 
 // nestedColumns returns the columns of the dataset that are structures, maps or lists.
 func (r *recordReader) nestedColumns() (names []string) {
-	if r.Dataset == nil || r.Dataset.Schema == nil {
-		return nil
+	columns := r.Counterpart.columns()
+	if r.Dataset != nil && r.Dataset.Schema != nil {
+		columns = unify.Fields(r.Dataset.Schema)
 	}
-	for _, column := range unify.Fields(r.Dataset.Schema) {
+	for _, column := range columns {
 		if column.Type() == schema.Group {
 			names = append(names, column.Name())
 		}

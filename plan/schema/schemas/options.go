@@ -28,6 +28,9 @@ const (
 	// ForRows is that of a program that reads a dataset. Partition columns have the types with which they were written,
 	// as far as the files specify them, or else those that DuckDB infers.
 	ForRows
+	// ForComparison is that of a dataset whose rows are compared with those of another one. Several goroutines read its
+	// ranges, and the option as_of may be meant for the other dataset.
+	ForComparison
 )
 
 // LeaveOut returns the advice to leave out a column of the output, such as "it". A query has no --select.

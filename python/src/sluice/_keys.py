@@ -566,6 +566,14 @@ class ReadOptions(StoreOptions, total=False):
     threads: int
 
 
+class VerifyOptions(ReadOptions, total=False):
+    """The options of `verify`."""
+
+    select: Names
+    where: str
+    csv_out_delimiter: str
+
+
 # Options whose values are not split at commas.
 WHOLE = {"as_they_are", "csv_null", "exclude", "temp_dir", "type"}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from sluice._keys import CompactOptions, ConvertOptions, JobOptions, KeepOptions, State, Storage
+from sluice._keys import CompactOptions, ConvertOptions, JobOptions, KeepOptions, Storage, VerifyOptions
 from sluice._notes import warn_of
 from sluice._options import check, cluster, flags, names_of, output
 from sluice._paths import Path, text_of, texts_of
@@ -141,22 +141,17 @@ def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions])
     return _result(call(args, progress=progress, storage=options.get("storage_options")), "")
 
 
-def verify(
-    a: Path,
-    b: Path,
-    *,
-    threads: int | None = None,
-    catalog: str | None = None,
-    as_of: State | None = None,
-    writer_time_zone: str | None = None,
-    storage_options: Storage | None = None,
-) -> bool:
-    """Reports whether two datasets or tables have the same rows, whatever their order and their files.
+def verify(a: Path, b: Path, **options: Unpack[VerifyOptions]) -> bool:
+    """Reports whether two datasets or tables contain the same rows, in any order and in any files.
 
-    as_of selects the state of the tables. If a and b are the same table, b is its current state."""
-    options = flags({"threads": threads, "catalog": catalog, "as_of": as_of, "writer_time_zone": writer_time_zone})
-    args = ["verify", "--output=json", "--progress=none", *options, "--", text_of(a), text_of(b)]
-    result = call(args, codes=(0, 3), storage=storage_options)
+    To check a job, pass its input as a, and repeat the options with which it read the input:
+
+        sluice.verify("sales.csv", "sales.parquet", decimal=",", where="amount > 0")
+
+    as_of selects an earlier state of a table. If a and b are the same table, b is its current state."""
+    check("verify", options, names_of(VerifyOptions))
+    args = ["verify", "--output=json", "--progress=none", *flags(options), "--", text_of(a), text_of(b)]
+    result = call(args, codes=(0, 3), storage=options.get("storage_options"))
     return bool(result["equal"])
 
 

@@ -10,8 +10,6 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
-	"github.com/sluice-engine/sluice/formats/declared"
-	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -43,16 +41,7 @@ func (o *opener) openRecords(c *part) (*recordsFile, error) {
 	if f.Size != c.FileSize || f.ModTime != c.ModTime {
 		return nil, errors.Join(changed(&c.SplitChunk), f.Close())
 	}
-	own, err := f.Schema(o.records)
-	declarations := f.Declared()
-	if err == nil && o.records.Lane == nil { // the readers of the other formats rename the columns themselves
-		renames := o.renames.In(parquet.ColumnNames(own))
-		declarations = declared.Renamed(declarations, renames)
-		own, err = unify.Renamed(own, renames)
-	}
-	if err == nil && declarations != nil {
-		own, declarations, err = o.asked.NameBranches(own, declarations)
-	}
+	own, declarations, err := f.Columns(o.records, o.renames, o.asked)
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}

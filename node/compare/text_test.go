@@ -1,4 +1,4 @@
-package verify
+package compare
 
 import (
 	"os"
@@ -25,7 +25,7 @@ func TestTextIsReadAsByAJob(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if r, err := compare(t, b, a); err != nil || r.Equal != c.equal {
+		if r, err := both(t, b, a); err != nil || r.Equal != c.equal {
 			t.Errorf("%s: %+v, %v; want Equal to be %v", c.name, r, err, c.equal)
 		}
 	}

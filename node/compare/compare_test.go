@@ -1,4 +1,4 @@
-package verify
+package compare
 
 import (
 	"bytes"
@@ -21,6 +21,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -169,11 +170,13 @@ func writeHive(t *testing.T, dir string, rows []row) {
 	}
 }
 
-func compare(t *testing.T, a, b string) (*Result, error) {
+func job(a, b string) model.JobSpec { return model.JobSpec{Input: []string{a}, Out: b} }
+
+func both(t *testing.T, a, b string) (*verify.Result, error) {
 	t.Helper()
 	last := int64(0)
 	calls := 0
-	r, err := Compare(context.Background(), vfs.OS, a, b, Options{Threads: 3, Progress: func(done, total int64) {
+	r, err := Run(t.Context(), vfs.OS, job(a, b), verify.Options{Threads: 3, Progress: func(done, total int64) {
 		if done < last || done > total {
 			t.Errorf("progress went from %d to %d of %d", last, done, total)
 		}
@@ -199,7 +202,7 @@ func TestEqualDatasetsInAnyLayout(t *testing.T) {
 	slices.Reverse(back)
 	writeRows(t, c, "tags,price,id,day,kind", back)
 	for _, pair := range [][2]string{{a, a}, {a, b}, {b, a}, {b, b}, {a, c}, {c, b}} {
-		r, err := compare(t, pair[0], pair[1])
+		r, err := both(t, pair[0], pair[1])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,20 +224,35 @@ func TestJoinedFilesEqualTheirInput(t *testing.T) {
 	writeRows(t, filepath.Join(a, "old.parquet"), "id,day,price,tags", rows[:10])
 	writeRows(t, filepath.Join(a, "new.parquet"), allColumns, rows[10:])
 	writeRows(t, filepath.Join(b, "x.parquet"), allColumns, rows)
-	if r, err := compare(t, a, b); err != nil || !r.Equal {
+	if r, err := both(t, a, b); err != nil || !r.Equal {
 		t.Errorf("%v, %v; want equal datasets", r, err)
 	}
 	some := filepath.Join(dir, "some")
 	writeRows(t, filepath.Join(some, "x.parquet"), "id,price", rows)
-	if r, err := compare(t, b, some); err != nil || r.Equal || !strings.Contains(r.Summary(), "--select") {
+	if r, err := both(t, b, some); err != nil || r.Equal || !strings.Contains(r.Summary(), "--select") {
 		t.Errorf("%v, %v; want a difference, and a summary that names --select", r, err)
 	}
-	r, err := Compare(t.Context(), vfs.OS, b, some, Options{Select: []string{"id", "PRICE"}})
+	spec := job(b, some)
+	spec.Select = []string{"id", "PRICE"}
+	r, err := Run(t.Context(), vfs.OS, spec, verify.Options{})
 	if err != nil || !r.Equal || len(r.Columns) != 2 {
 		t.Errorf("%v, %v; want equality in 2 columns", r, err)
 	}
-	if _, err := Compare(t.Context(), vfs.OS, b, some, Options{Select: []string{"prize"}}); err == nil {
+	spec.Select = []string{"prize"}
+	if _, err := Run(t.Context(), vfs.OS, spec, verify.Options{}); err == nil {
 		t.Error("a column that does not exist is selected")
+	}
+}
+
+// TestAFileOutsideOfTheDirectoriesHasNull compares files in different directories with the output of --merge-schema.
+func TestAFileOutsideOfTheDirectoriesHasNull(t *testing.T) {
+	dir := t.TempDir()
+	rows := []row{{ID: 1, Kind: "open"}, {ID: 2, Kind: null}}
+	writeRows(t, filepath.Join(dir, "a", "kind=open", "x.parquet"), "id", rows[:1])
+	writeRows(t, filepath.Join(dir, "a", "x.parquet"), "id", rows[1:])
+	writeRows(t, filepath.Join(dir, "b.parquet"), "id,kind", rows)
+	if r, err := both(t, filepath.Join(dir, "a"), filepath.Join(dir, "b.parquet")); err != nil || !r.Equal {
+		t.Errorf("%v, %v; want equal datasets", r, err)
 	}
 }
 
@@ -256,8 +274,9 @@ func TestDirectoriesCountAsInAJob(t *testing.T) {
 		with   string
 		prefer model.Prefer
 	}{{"y", ""}, {"x", model.PreferFile}} {
-		r, err := Compare(t.Context(), vfs.OS, filepath.Join(dir, "in"), filepath.Join(dir, c.with+".parquet"),
-			Options{Prefer: c.prefer})
+		spec := job(filepath.Join(dir, "in"), filepath.Join(dir, c.with+".parquet"))
+		spec.Prefer = c.prefer
+		r, err := Run(t.Context(), vfs.OS, spec, verify.Options{})
 		if err != nil || !r.Equal {
 			t.Errorf("%s: %v, %v; want equal datasets", c.with, r, err)
 		}
@@ -289,7 +308,7 @@ func TestDifferencesAreNamed(t *testing.T) {
 	for _, tt := range tests {
 		b := filepath.Join(dir, strings.ReplaceAll(tt.name, " ", "-"))
 		writeRows(t, filepath.Join(b, "x.parquet"), tt.columns, tt.rows)
-		r, err := compare(t, a, b)
+		r, err := both(t, a, b)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -300,7 +319,7 @@ func TestDifferencesAreNamed(t *testing.T) {
 	// The same swap must be found if one column is in directory names.
 	b := filepath.Join(dir, "hive")
 	writeHive(t, b, edit(func(r []row) []row { r[0].Price, r[1].Price = r[1].Price, r[0].Price; return r }))
-	if r, err := compare(t, a, b); err != nil || !r.Swapped {
+	if r, err := both(t, a, b); err != nil || !r.Swapped {
 		t.Errorf("hive: %v, %v", r, err)
 	}
 }
@@ -313,8 +332,6 @@ func TestIncomparableDatasetsAreRefused(t *testing.T) {
 	writeRows(t, path("wide", "x.parquet"), "id,wide", rows)
 	writeRows(t, path("mixed", "x.parquet"), allColumns, rows)
 	writeRows(t, path("mixed", "y.parquet"), "id,wide", rows)
-	writeRows(t, path("dirs", "day=2021-08-28", "x.parquet"), "id", rows)
-	writeRows(t, path("dirs", "x.parquet"), "id", rows)
 	writeRows(t, path("text", "day=yesterday", "x.parquet"), "id", rows)
 	writeRows(t, path("list", "tags=x", "x.parquet"), "id", rows)
 	writeRows(t, path("other", "x.parquet"), "wide", rows)
@@ -329,8 +346,7 @@ func TestIncomparableDatasetsAreRefused(t *testing.T) {
 	}
 	for _, tt := range []struct{ a, b, want string }{
 		{"a", "wide", `column "price" cannot be compared: DECIMAL(9,2)`},
-		{"a", "mixed", "cannot be compared as one data set"},
-		{"a", "dirs", "cannot be compared as one data set"},
+		{"a", "mixed", "different schemas"},
 		{"a", "text", `"yesterday" is not a value`},
 		{"a", "list", "nested"},
 		{"kinds", "other", "no column in common"},
@@ -338,7 +354,7 @@ func TestIncomparableDatasetsAreRefused(t *testing.T) {
 		{"a", "missing", "does not exist"},
 	} {
 		for _, pair := range [][2]string{{tt.a, tt.b}, {tt.b, tt.a}} {
-			_, err := Compare(context.Background(), vfs.OS, path(pair[0]), path(pair[1]), Options{})
+			_, err := Run(t.Context(), vfs.OS, job(path(pair[0]), path(pair[1])), verify.Options{})
 			var f *model.Failure
 			if !errors.As(err, &f) || (!strings.Contains(err.Error(), tt.want) && pair[0] == tt.a) {
 				t.Errorf("%s and %s: %v, want %q", pair[0], pair[1], err, tt.want)
@@ -347,7 +363,7 @@ func TestIncomparableDatasetsAreRefused(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := Compare(ctx, vfs.OS, path("a"), path("a"), Options{}); !errors.Is(err, context.Canceled) {
+	if _, err := Run(ctx, vfs.OS, job(path("a"), path("a")), verify.Options{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
 }
@@ -360,7 +376,7 @@ func TestFaultsSurface(t *testing.T) {
 	writeHive(t, filepath.Join(dir, "b"), rows[:4])
 	for i := int64(0); ; i++ {
 		fsys := &vfs.FaultFS{FS: vfs.OS, FailAt: i}
-		_, err := Compare(context.Background(), fsys, filepath.Join(dir, "a"), filepath.Join(dir, "b"), Options{Threads: 1})
+		_, err := Run(t.Context(), fsys, job(filepath.Join(dir, "a"), filepath.Join(dir, "b")), verify.Options{Threads: 1})
 		if !fsys.Fired() {
 			if err != nil {
 				t.Fatal(err)
@@ -399,7 +415,7 @@ func TestEqualNumbersOfAnotherMeaning(t *testing.T) {
 			ints(&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "Asia/Tokyo"}, hour), true, 0, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, err := Compare(t.Context(), vfs.OS, c.a, c.b, Options{})
+			r, err := Run(t.Context(), vfs.OS, job(c.a, c.b), verify.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
