@@ -102,14 +102,9 @@ func (o Options) run(ctx context.Context, spec JobSpec) (st JobStatus, err error
 	if err != nil {
 		return st, err
 	}
-	if mergesFiles := spec.Mode == ModeCompact && !spec.ChangesRows(); mergesFiles || spec.KeepOptions {
+	if !spec.IsSchedule() {
 		run := func(ctx context.Context, spec JobSpec) (JobStatus, error) { return embedded.Run(ctx, e, spec, o.Watch) }
 		return series.Run(ctx, spec, run, func(st *JobStatus) { o.report(ctx, h, st) })
-	}
-	if !spec.IsSchedule() {
-		st, err = embedded.Run(ctx, e, spec, o.Watch)
-		o.report(ctx, h, &st)
-		return st, err
 	}
 	e.NoResume = spec.Every != ""
 	first := true
@@ -187,18 +182,9 @@ func Plan(ctx context.Context, spec JobSpec, exact bool, o Options) (Explanation
 	if len(spec.Stages) > 0 {
 		return explained, &SpecError{Field: "stages", Problem: "a job with queries has another kind of plan: call PlanQueries"}
 	}
-	planned, effects, err := embedded.ForPlan(ctx, spec)
-	if err != nil {
-		return explained, err
-	}
 	d := dryRun(e)
 	d.Slots, d.Exact = 1, exact
-	explained, err = d.Explain(ctx, planned)
-	if spec.SingleFile {
-		explained.Out, explained.Removed = spec.Out, effects.Removed
-		explained.AddNotes(effects.Notes...)
-	}
-	return explained, err
+	return embedded.Explain(ctx, d, spec)
 }
 
 // dryRun returns the planner for jobs that would run with some options.
@@ -221,16 +207,7 @@ func PlanQueries(ctx context.Context, spec JobSpec, o Options) (Queries, error) 
 	if err != nil {
 		return Queries{}, err
 	}
-	planned, effects, err := embedded.ForPlan(ctx, spec)
-	if err != nil {
-		return Queries{}, err
-	}
-	q, err := dryRun(e).Queries(ctx, planned)
-	if spec.SingleFile {
-		q.Out, q.Removed = spec.Out, effects.Removed
-		q.AddNotes(effects.Notes...)
-	}
-	return q, err
+	return embedded.ExplainQueries(ctx, dryRun(e), spec)
 }
 
 // Convert writes the rows of files to one file, in their order, as `sluice convert` does. The ending of the name
@@ -282,7 +259,7 @@ func CompactTable(ctx context.Context, catalog, name string, o Options) (*Receip
 func Compactions(ctx context.Context, dir string, target Size) ([]Compaction, error) {
 	spec := compactionOf(dir, target)
 	spec.Normalize()
-	c, err := dryRun(embedded.Options{Threads: 1, Memory: readingMemory}).Compaction(ctx, spec, false)
+	c, err := series.Foresee(ctx, dryRun(embedded.Options{Threads: 1, Memory: readingMemory}), spec)
 	if err != nil {
 		return nil, err
 	}

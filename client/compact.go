@@ -10,7 +10,8 @@ import (
 // left, waits for them, and returns one receipt with their sums. It calls each, which may be nil, with every state.
 // Cancelling ctx ends the waiting and not the current job.
 func (c *Cluster) Compact(ctx context.Context, dir string, target Size, each func(JobStatus)) (*Receipt, error) {
-	return receipt(series.Run(ctx, compactionOf(dir, target), c.runner(each), nil)) // the cluster reports its jobs
+	run := series.OnCluster(c.runner(each))
+	return receipt(series.Run(ctx, compactionOf(dir, target), run, nil)) // the cluster reports its jobs
 }
 
 // runner returns a function that submits a job, and waits for it.

@@ -2189,7 +2189,7 @@ type ColumnValues = layout.ColumnValues
 //		RewriteRows int64
 //		// Why states what is wrong with the files, or why they are left unchanged.
 //		Why string
-//		// Later is the number of files of another schema that another compaction can rewrite.
+//		// Later is the number of files that are left to a later job, for example because they have another schema.
 //		Later int
 //
 //		// Since is when a partition that is rewritten has become due; zero if that is not known.

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/compact"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -37,6 +38,13 @@ func (p *Plan) Explain(ctx context.Context, threads int, exact bool) (e layout.E
 	}
 	if p.Table != nil && p.Table.Snapshot != nil && !p.Table.Snapshot.Base.New { // a catalog places a new table
 		e.Location = p.Table.Snapshot.Location
+		if p.Job.ExpireSnapshots != "" || p.Job.RemoveOrphans != "" {
+			notes, err := compact.NotesOnUpkeep(ctx, p.fs, &p.Job)
+			if err != nil {
+				return e, err
+			}
+			e.AddNotes(notes...)
+		}
 	}
 	if p.Changes.Change != nil {
 		e.Changes = new(p.Changes.Rows)
@@ -68,8 +76,14 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 	e = layout.Explain(*in)
 	explainRecords(&e, p.Survey)
 	e.AddNotes(warnOfEqualNames(&p.Job, &e)...)
+	if p.Tasks.Conf.DropsRows || (p.request.OldFile.Input != "" && p.Job.Where != "") {
+		var dropped, all int64
+		dropped, all, err = countDropped(ctx, p.Survey)
+		e.RowsIn = layout.Figure{Value: all, Kind: layout.Exact}
+		e.RowsFiltered = &layout.Figure{Value: dropped, Kind: layout.Exact}
+	}
 	if p.Tasks.Conf.DropsRows {
-		err = explainDropped(ctx, &e, p.Survey)
+		e.AddNotes(layout.DroppedNotes(p.Job.Out, e.RowsFiltered.Value, e.RowsIn.Value)...)
 	}
 	return e, err
 }
@@ -82,19 +96,20 @@ func (p *Plan) ExplainQueries(ctx context.Context) (layout.Queries, error) {
 		return q, nil
 	}
 	q := p.queries.Explain(p.Tasks)
-	removed, notes, err := p.forecast(ctx, removal.Unknown, func() ([]layout.PartitionRows, error) { return nil, nil })
+	removed, notes, err := p.forecast(ctx, replace.Outcome{New: removal.Size{Rows: removal.Unknown}},
+		func() ([]layout.PartitionRows, error) { return nil, nil })
 	q.Removed = removed
 	q.AddNotes(notes...)
 	return q, errors.Join(err, p.fs.Close())
 }
 
-// forecast counts what the job removes if it writes some rows.
-func (p *Plan) forecast(ctx context.Context, rows int64,
+// forecast counts what the job removes if it has an outcome.
+func (p *Plan) forecast(ctx context.Context, o replace.Outcome,
 	byPartition func() ([]layout.PartitionRows, error)) (*model.Removal, model.Notes, error) {
-	if !replace.RemovesData(p.Findings) {
-		return nil, nil, nil
+	if !replace.RemovesData(p.Findings) { // a single file is written to a new directory
+		return p.request.OldFile.Removal(ctx, p.fs, p.Job.Spec(), o)
 	}
-	return replace.Forecast(ctx, p.fs, p.Findings, p.Tasks.Replacement, p.Partitions, rows, byPartition)
+	return replace.Forecast(ctx, p.fs, p.Findings, p.Tasks.Replacement, p.Partitions, o.New.Rows, byPartition)
 }
 
 // maxCountedBytes is the size of an input up to which a plan reads its partition columns without being asked to.
@@ -102,19 +117,21 @@ const maxCountedBytes = 1 << 30
 
 // explainRemoval adds to the plan what the job removes.
 func (p *Plan) explainRemoval(ctx context.Context, e *layout.Explanation, in layout.ExplainInput) error {
-	rows := e.RowsIn.Value
+	rows, filtered := e.RowsIn.Value, cmp.Or(e.RowsFiltered, &layout.Figure{}).Value
 	isBound := e.RowsFiltered == nil && p.Job.Where != "" && listing.ReplacesInput(&p.Job)
 	switch {
 	case e.Changes != nil:
 		rows, isBound = e.Changes.RowsOut(), false
 	case e.RowsFiltered != nil:
-		rows -= e.RowsFiltered.Value
+		rows -= filtered
 	case isBound:
 		rows = removal.Unknown // the filter may drop all
-	case p.Job.Replaces == compiled.ReplaceAll && len(p.Tasks.Replacement.Files) > 0 && !listing.ReplacesInput(&p.Job):
-		rows = NewRows(ctx, p.Survey)
+	case p.Job.Replaces == compiled.ReplaceAll && len(p.Tasks.Replacement.Files) > 0 && !listing.ReplacesInput(&p.Job),
+		p.request.OldFile.Path != "":
+		rows = newRows(ctx, p.Survey)
 	}
-	removed, notes, err := p.forecast(ctx, rows, func() ([]layout.PartitionRows, error) {
+	outcome := replace.Outcome{New: removal.Size{Rows: rows}, Filtered: filtered, Changes: e.Changes}
+	removed, notes, err := p.forecast(ctx, outcome, func() ([]layout.PartitionRows, error) {
 		if in.Partitions != nil || in.Job.InputBytes > maxCountedBytes {
 			return in.Partitions, nil
 		}

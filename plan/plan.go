@@ -67,6 +67,8 @@ type Site struct {
 	// has no room for all threads.
 	Warn         func(string)
 	FewerThreads string
+	// OldFile is the file that the output will replace, if the process runs one job that writes a single file.
+	OldFile replace.File
 	// DuckDB finds the program that binds queries.
 	DuckDB func() (*duckdb.Program, error)
 	// NoneOlder returns an error if a coordinator is known that cannot read entries of a version; nil if there are no
@@ -207,7 +209,7 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history) (
 	} else if p.Survey, err = r.survey(ctx, fsys, job, before.key); err != nil {
 		return nil, err
 	}
-	p.Survey = p.WithNotes(p.Job.NotesOnTime()...)
+	p.Survey = p.WithNotes(append(p.Job.NotesOnTime(), r.OldFile.WarnOfColumns(p.Survey)...)...)
 	if p.Changes, err = rowchange.Search(ctx, fsys, p.Survey, r.Search); err != nil {
 		return nil, err
 	}

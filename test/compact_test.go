@@ -162,7 +162,11 @@ func TestAClientRepeatsACompactionAndSubmitDoesNot(t *testing.T) {
 	if err := os.WriteFile(job, fmt.Appendf(nil, "input: [%s]\nout: %s\nmode: compact\n", dir, dir), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	r := mustSluice(t, "submit", "-f", job, "--wait", "--coordinator", c, "-o", "json")
+	r := mustSluice(t, "submit", "-f", job, "--dry-run", "--coordinator", c)
+	if !strings.Contains(r.stdout, "4 into about 2; 8 in a later job") {
+		t.Errorf("want the dry run of one job that leaves 8 files\n%s", r)
+	}
+	r = mustSluice(t, "submit", "-f", job, "--wait", "--coordinator", c, "-o", "json")
 	if !strings.Contains(r.stdout, `"files_left": 8`) {
 		t.Errorf("want one job that leaves 8 files\n%s", r)
 	}

@@ -51,7 +51,7 @@ Manual: docs/guides/compact-and-keep.md`,
 			if cl.coordinator != "" && job.DryRun && job.mergesFiles() {
 				return usagef("--dry-run reads the files in this process: remove --coordinator")
 			}
-			job.showsCompactions = a.output != outputJSON
+			job.showsCompactions = job.mergesFiles() && a.output != outputJSON
 			return a.runJob(c, &j, cl, job, arrival{}, progress)
 		},
 	}
@@ -129,20 +129,28 @@ func (j *jobFlags) inPlace(c *cobra.Command, dir string, mode model.Mode) (job, 
 	return j.check(c, out)
 }
 
-// showCompactions prints what the next job of a compaction does with each partition.
-func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Selection, error) {
+// showCompactions prints what the next job of a compaction does with each partition. A dry run shows all jobs that the
+// command would run.
+func (a *app) showCompactions(ctx context.Context, j job) (c *compact.Selection, err error) {
 	d, err := a.planner(j)
 	if err != nil {
 		return nil, err
 	}
 	process.TuneCollector(d.Memory)
-	c, err := d.Compaction(ctx, j.JobSpec, !dry)
+	switch {
+	case !j.DryRun:
+		c, err = d.Compaction(ctx, j.JobSpec, nil)
+	case j.submitted:
+		c, err = d.Compaction(ctx, j.JobSpec, compact.Merged{})
+	default:
+		c, err = series.Foresee(ctx, d, j.JobSpec)
+	}
 	if err != nil {
 		return nil, err
 	}
+	defer a.stderr.Notes(c.Foreseen...)
 	return c, a.print(listedCompactions(c), func(w io.Writer) error {
-		removes := j.RemoveOrphans != "" || (c.Upkeep != nil && len(c.Upkeep.ExpiredPaths) > 0)
-		if err := ui.Compactions(w, c.Partitions, removes); err != nil || c.Upkeep == nil {
+		if err := ui.Compactions(w, c.Partitions); err != nil || c.Upkeep == nil {
 			return err
 		}
 		return ui.TableLocation(w, c.Upkeep.Location)
@@ -165,35 +173,6 @@ func listedCompactions(c *compact.Selection) any {
 	}
 	listed[0].Table = c.Upkeep
 	return listed
-}
-
-// foresee prints what a compaction would do, and its notes.
-func (a *app) foresee(ctx context.Context, j job) error {
-	c, err := a.showCompactions(ctx, j, true)
-	if err != nil {
-		return err
-	}
-	a.stderr.Notes(c.Foreseen...)
-	return nil
-}
-
-// compactHere runs the jobs of a compaction in this process, and prints one receipt.
-func (a *app) compactHere(ctx context.Context, j job, from arrival, progress string) error {
-	var files []model.FileReceipt
-	run := func(ctx context.Context, spec model.JobSpec) (st model.JobStatus, err error) {
-		one := j
-		one.JobSpec = spec
-		if j.showsCompactions {
-			if one.compaction, err = a.showCompactions(ctx, one, false); err != nil {
-				return st, err
-			}
-		}
-		st, written, err := a.runEmbedded(ctx, one, from, progress)
-		files = append(files, written...)
-		return st, err
-	}
-	st, err := series.Run(ctx, j.JobSpec, run, a.reportEnd)
-	return a.present(st, err, j.Receipt, files...)
 }
 
 // warnUncompacted names the damaged files of a compaction on stderr, because a program may read the receipt.

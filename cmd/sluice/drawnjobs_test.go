@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"math/rand/v2"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -67,6 +69,24 @@ var drawnVerbs = []struct {
 		"--on-bad-file leave", "--expire-snapshots 7d", "--expire-snapshots 7d --clean-log", "--remove-orphans 1d"}},
 	{5, "delete $OUT", []string{"--where id = 1", "--where k = 'a'", "--where id > 0", "--where id = 99",
 		"--where nothing = 1", "--matching $IN/keys.csv"}},
+}
+
+// drawnCompactions are the variants of a compaction of mixed files. Not all of these files have the column v.
+var drawnCompactions = []string{"", "", "", "", "--on-bad-file skip", "--on-bad-file leave", "--sort-within v",
+	"--cluster-by id", "--unify"}
+
+// drawFileJob returns a command line that replaces a single file, which is often among its inputs.
+func drawFileJob(r *rand.Rand) (line, file string) {
+	file = drawOne(r, []string{"$OWN/one.parquet", "$OWN/one.csv"})
+	other := "$IN/a" + path.Ext(file)
+	line = fmt.Sprintf("convert %s --out %s --mode overwrite %s",
+		drawOne(r, []string{file, file, file, file + " " + other, other, "$IN/more.jsonl"}), file,
+		drawOne(r, []string{"", "--unique-by id", "--unique-by id --newest-by ts", "--unique-by *", "--where id > 1",
+			"--where id > 1 --unique-by id", "--where id > 99", "--select id,k", "--on-bad-file skip --unique-by k"}))
+	if r.IntN(3) == 0 {
+		line = withFlags(line, drawOne(r, drawOne(r, drawnOptions)))
+	}
+	return line, file
 }
 
 // drawnOptions are added to any verb that has their flags. The first group matters more for what a job may do.

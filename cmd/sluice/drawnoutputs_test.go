@@ -34,7 +34,8 @@ type drawnSite struct {
 	in, lake string // directories
 	env      map[string]string
 	files    smallfile.Store
-	parquet  string // the content of a file with the rows of b.csv
+	parquet  string   // the content of a file with the rows of b.csv
+	mixed    []string // the contents of files with different schemas and sort orders
 }
 
 func newDrawnSite(t *testing.T) *drawnSite {
@@ -55,10 +56,18 @@ func newDrawnSite(t *testing.T) *drawnSite {
 	s.check(err)
 	rows, err := os.ReadFile("b.parquet")
 	s.check(err)
+	var mixed []string
+	for _, option := range []string{"", "--sort-within id", "--type v=string", "--select id,k"} {
+		name := filepath.Join(t.TempDir(), "f.parquet")
+		s.must("convert a.csv " + name + " " + option)
+		content, err := os.ReadFile(name)
+		s.check(err)
+		mixed = append(mixed, string(content))
+	}
 	stores := process.OpenStores(work.CollectMemory)
 	t.Cleanup(func() { s.check(stores.Close()) })
 	return &drawnSite{in: in, lake: filepath.Join(server.Dir, "lake"), env: s.env, parquet: string(rows),
-		files: smallfile.Store{FS: vfs.OS, Buckets: stores}}
+		mixed: mixed, files: smallfile.Store{FS: vfs.OS, Buckets: stores}}
 }
 
 var drawnKinds = []string{"directory", "bucket", "delta", "iceberg"}

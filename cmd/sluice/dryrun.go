@@ -20,7 +20,8 @@ func (j *jobFlags) bindDryRun(c *cobra.Command) { j.option(c, sectionHere, "dry_
 // record and no metrics.
 func (a *app) dryRun(ctx context.Context, cl clusterFlags, j job, from arrival) error {
 	if j.mergesFiles() {
-		return a.foresee(ctx, j)
+		_, err := a.showCompactions(ctx, j)
+		return err
 	}
 	arrives, err := from.applies(&j)
 	if err != nil {

@@ -75,6 +75,12 @@ const (
 	jobRemoved   = "removed files"
 )
 
+// The outcomes that compareSingleFiles and compareMixedFiles must reach.
+const (
+	fileLostRows   = "files have lost some of their rows in place"
+	ranSeveralJobs = "compactions have run several jobs"
+)
+
 // compareDryRuns executes drawn jobs with --dry-run and without, and counts their outcomes and flags. The jobs of a
 // subtest depend only on its name and on SLUICE_PROPERTY_SEED, so -run repeats a failure. The counts are nil then.
 func compareDryRuns(t *testing.T, jobs int) map[string]int {
@@ -89,6 +95,17 @@ func compareDryRuns(t *testing.T, jobs int) map[string]int {
 			site.newOutput(t, kind, rand.New(rand.NewPCG(seed, uint64(i)))).compareJobs(counts)
 		})
 	}
+	further := map[string]int{}            // they must not make up for a lack in counts
+	outputs := min(jobs/jobsPerOutput, 60) // these jobs have fewer variants
+	for i := range outputs {
+		kind := drawnKinds[i%len(drawnKinds)]
+		t.Run(fmt.Sprint("one-file-", i), func(t *testing.T) {
+			site.newOutput(t, "directory", rand.New(rand.NewPCG(seed, uint64(i)))).compareSingleFiles(further)
+		})
+		t.Run(fmt.Sprint("several-jobs-", kind, "-", i), func(t *testing.T) {
+			site.newOutput(t, kind, rand.New(rand.NewPCG(seed, uint64(i)))).compareMixedFiles(further)
+		})
+	}
 	if counts["planned"] < jobs {
 		return nil
 	}
@@ -99,6 +116,12 @@ func compareDryRuns(t *testing.T, jobs int) map[string]int {
 			if want := all/8 - 2; n < want { // few jobs vary more
 				t.Errorf("want at least %d", want)
 			}
+		}
+	}
+	for _, outcome := range []string{fileLostRows, ranSeveralJobs} {
+		t.Logf("%d %s", further[outcome], outcome)
+		if want := outputs / 4; further[outcome] < want {
+			t.Errorf("want at least %d", want)
 		}
 	}
 	t.Logf("seed %d; further jobs that ended before a plan: %d; failures that only the rows show: %d", seed,
@@ -141,13 +164,68 @@ func (o *drawnOutput) compareJobs(counts map[string]int) {
 	}
 }
 
+// compareSingleFiles runs jobs that replace a file with the three rows of b.csv, of which two have the same id.
+func (o *drawnOutput) compareSingleFiles(counts map[string]int) {
+	const oldRows = 3
+	for range 4 {
+		o.write(o.own+"/one.csv", drawnInputs["b.csv"])
+		o.write(o.own+"/one.parquet", o.site.parquet)
+		line, file := drawFileJob(o.random)
+		r := o.compare(line, counts)
+		if r.State != model.JobSucceeded || r.Removed == nil {
+			continue
+		}
+		if r.Removed.Rows.Value > 0 && r.Removed.Rewritten > 0 {
+			counts[fileLostRows]++
+		}
+		if file == "$OWN/one.csv" { // its rows depend on the drawn options
+			continue
+		}
+		lost := oldRows - r.Removed.Rewritten
+		if strings.HasPrefix(line, "convert "+file+" --") {
+			lost = oldRows - r.RowsOut
+		}
+		if r.Removed.Rows.Value != lost {
+			o.Errorf("%s: %d rows are left of %d, and the receipt removes %+v", line, r.RowsOut, oldRows, *r.Removed)
+		}
+	}
+}
+
+// compareMixedFiles compacts files that one job cannot merge. Plain files get several schemas and sort orders, and some
+// are damaged. A table has one schema, so only the orders of its partitions differ.
+func (o *drawnOutput) compareMixedFiles(counts map[string]int) {
+	for i, k := range []string{"a", "b", "c"} {
+		if o.kind == "delta" || o.kind == "iceberg" {
+			line := fmt.Sprintf("repartition $IN/a.parquet --out $OUT --mode append --partition-by k --where k = '%s'%s", k,
+				drawOne(o.random, []string{"", " --sort-within id", " --sort-within v"}))
+			o.compare(line, counts)
+			o.compare(line, counts)
+			continue
+		}
+		for n := range 2 + o.random.IntN(7) {
+			o.check(o.put(fmt.Sprintf("p=%s/%d.parquet", k, n), drawOne(o.random, o.site.mixed)))
+		}
+		if i == 0 && o.random.IntN(3) == 0 {
+			o.check(o.put("p=a/9.parquet", drawnInputs["damaged.parquet"]))
+		}
+	}
+	line := "compact $OUT " + drawOne(o.random, drawnCompactions)
+	r := o.compare(line, counts)
+	if slices.ContainsFunc(r.AllNotes(), func(n model.Note) bool { return n.Code == model.CodeSeveralJobs }) {
+		counts[ranSeveralJobs]++
+	}
+	if again := o.compare(line, counts); r.State == model.JobSucceeded && again.Nothing == "" {
+		o.Errorf("%s: it has left %d files to the next command", line, again.FilesIn)
+	}
+}
+
 var (
 	isOfFeed      = regexp.MustCompile(`--(new|again|from-now)\b`).MatchString
 	writesOneFile = regexp.MustCompile(`^convert|--single-file`).MatchString
 )
 
-// compare executes one command line in both ways.
-func (o *drawnOutput) compare(line string, counts map[string]int) {
+// compare executes one command line in both ways, and returns the receipt.
+func (o *drawnOutput) compare(line string, counts map[string]int) (receipt model.Receipt) {
 	files, before := o.dataFiles(), o.state()
 	link, _ := os.Readlink(o.dir + "/k=a")
 	dry, _ := o.sluice(line + " --dry-run")
@@ -156,7 +234,6 @@ func (o *drawnOutput) compare(line string, counts map[string]int) {
 	}
 	job, started := o.sluice(line)
 	o.Logf("%s: exit code %d %s", line, job.code, refusalIn(job))
-	var receipt model.Receipt
 	if started {
 		o.check(json.Unmarshal([]byte(job.stdout), &receipt))
 		counts["planned"]++
@@ -190,6 +267,7 @@ func (o *drawnOutput) compare(line string, counts map[string]int) {
 	case started:
 		counts[o.kind+jobRefused]++
 	}
+	return receipt
 }
 
 // shownByRows matches the failures that only the tasks of a job can find.
@@ -199,9 +277,10 @@ var shownByRows = regexp.MustCompile(strings.Join([]string{
 	`has the value .* which does not fit`,
 }, "|"))
 
-// besidesRefusal matches what may differ: a recommended command repeats the flags of the user, and a job with --compact
-// has published its rows before the compaction is refused.
-var besidesRefusal = regexp.MustCompile(` --dry-run|the new rows .* but the output was not compacted: `)
+// besidesRefusal matches what may differ: a recommended command repeats the flags of the user, and a command with
+// several jobs reports what it has published before a job is refused.
+var besidesRefusal = regexp.MustCompile(` --dry-run|the new rows .* but the output was not compacted: |` +
+	`\d+ files are merged .* has not succeeded: `)
 
 func refusalIn(r result) string {
 	if r.code == 0 {
@@ -227,15 +306,15 @@ func (o *drawnOutput) compareRemoval(printed string, receipt *model.Receipt, gon
 	if !strings.HasPrefix(printed, "{") {
 		var partitions []layout.Compaction
 		o.check(json.Unmarshal([]byte(printed), &partitions))
-		var first, later int
+		var merged int
 		for _, p := range partitions {
-			first, later = first+p.Rewrite, later+p.Later
+			merged += p.Rewrite
 			if gone != nil && receipt.Table == nil && goneFrom[p.Dir] < p.Rewrite {
 				return fmt.Sprintf("the dry run merges %d files in %s, and the job %v", p.Rewrite, p.Dir, goneFrom)
 			}
 		}
-		if withEmpty < first || numGone > first+later {
-			return fmt.Sprintf("the dry run merges %d files, and %d later; the job has removed %v", first, later, goneFrom)
+		if withEmpty < merged || numGone > merged {
+			return fmt.Sprintf("the dry run merges %d files; the job has removed %v", merged, goneFrom)
 		}
 		return ""
 	}
@@ -252,6 +331,8 @@ func (o *drawnOutput) compareRemoval(printed string, receipt *model.Receipt, gon
 		return fmt.Sprintf("the dry run removes %+v, and the receipt has %+v", *said, *did)
 	case !fits(said.Files, int64(numGone)):
 		return fmt.Sprintf("the dry run removes %+v, and the job has removed %v", *said, goneFrom)
+	case did.Rewritten > receipt.RowsOut:
+		return fmt.Sprintf("the job has written %d rows, and its receipt has %+v", receipt.RowsOut, *did)
 	case e.Nothing != "" && receipt.RowsOut > 0:
 		return fmt.Sprintf("the dry run says %q, and the job has written rows", e.Nothing)
 	}

@@ -36,6 +36,7 @@ type job struct {
 	file      *embedded.JobFile // the source of the job; nil for standard input
 	temporary bool              // an interrupted job is cancelled, because the next one does its work
 	toResult  bool              // the output is an embedded.Result
+	submitted bool              // the command is submit, which starts no further job for the files that this one leaves
 	// showsCompactions prints what a compaction in this process does with each partition, before each of its jobs
 	showsCompactions bool
 	// compaction is what was read to show what the job does; nil if nothing was shown

@@ -77,9 +77,6 @@ With --exact, it scans the partition columns and lists every output directory wi
 // unnamedOut is the output of a plan without --out.
 const unnamedOut = "OUT"
 
-// oneFile is the partitioning that the plan of a single file shows.
-const oneFile = "one file"
-
 // forecast returns the job that `sluice plan` shows. As for a directory, an existing file is no error there.
 func forecast(j job) job {
 	if j.SingleFile {
@@ -120,10 +117,6 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 	if err != nil {
 		return e, err
 	}
-	spec, effects, err := embedded.ForPlan(ctx, j.JobSpec)
-	if err != nil {
-		return e, err
-	}
 	var executors []model.ExecutorStatus
 	var coordinators []model.CoordinatorStatus
 	if f.coordinator != "" {
@@ -139,18 +132,13 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 		d.ClusterThreads = clusterThreads(executors)
 	}
 	d.Exact = exact
-	if e, err = d.Explain(ctx, spec); err != nil {
+	if e, err = embedded.Explain(ctx, d, j.JobSpec); err != nil {
 		return e, err
 	}
 	if text := layout.ScratchWarning(e.ShuffleBytes, e.Bands, j.Replicas, executors); text != "" {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: text})
 	}
 	e.WarnOfState(coordinators)
-	if j.SingleFile {
-		e.Out, e.Partitioning = j.Out, oneFile
-		e.Removed = effects.Removed
-		e.AddNotes(effects.Notes...)
-	}
 	return e, nil
 }
 

@@ -223,18 +223,12 @@ func (a *app) planQueries(ctx context.Context, j job) error {
 	if err != nil {
 		return err
 	}
-	spec, effects, err := embedded.ForPlan(ctx, j.JobSpec)
+	e, err := embedded.ExplainQueries(ctx, d, j.JobSpec)
 	if err != nil {
 		return err
 	}
-	e, err := d.Queries(ctx, spec)
-	if err != nil {
-		return err
-	}
-	if j.SingleFile || j.Out == stdoutOut {
-		e.Out, e.Partitioning = j.Out, oneFile
-		e.Removed = effects.Removed
-		e.AddNotes(effects.Notes...)
+	if j.Out == stdoutOut {
+		e.Out, e.Partitioning = j.Out, embedded.OneFile
 	}
 	return a.print(e, func(w io.Writer) error { return ui.Queries(w, e) })
 }

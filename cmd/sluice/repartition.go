@@ -173,11 +173,21 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 	if j.IsSchedule() {
 		return a.scheduleHere(ctx, j, from, progress)
 	}
-	if j.mergesFiles() || j.KeepOptions {
-		return a.compactHere(ctx, j, from, progress)
+	var files []model.FileReceipt
+	run := func(ctx context.Context, spec model.JobSpec) (st model.JobStatus, err error) {
+		one := j
+		one.JobSpec = spec
+		if j.showsCompactions {
+			if one.compaction, err = a.showCompactions(ctx, one); err != nil {
+				return st, err
+			}
+		}
+		st, written, err := a.runEmbedded(ctx, one, from, progress)
+		files = append(files, written...)
+		return st, err
 	}
-	st, files, err := a.runEmbedded(ctx, j, from, progress)
-	return a.finish(st, err, j.Receipt, files...)
+	st, err := series.Run(ctx, j.JobSpec, run, a.reportEnd)
+	return a.present(st, err, j.Receipt, files...)
 }
 
 // runEmbedded runs a job in this process. It returns the files of the output if the receipt needs them.
@@ -255,9 +265,14 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 			}
 			spec.Name = j.name
 			spec.Wait = string(j.Wait)
-			return series.Run(ctx, spec, func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
-				return a.submitAndFollow(ctx, c, spec, each)
-			}, ended)
+			one := func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
+				id, err := a.startToWait(ctx, c, spec, nil)
+				if err != nil {
+					return model.JobStatus{}, err
+				}
+				return waitOrCancel(ctx, c, id, each)
+			}
+			return series.Run(ctx, spec, series.OnCluster(one), ended)
 		}
 		if !j.readsStdin() {
 			ended = a.reportEnd
@@ -272,15 +287,6 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 		p.Close()
 		return a.finish(st, err, j.Receipt) // only now does the state name the input as the user has given it
 	})
-}
-
-func (a *app) submitAndFollow(ctx context.Context, c *client.Cluster, spec model.JobSpec,
-	each func(model.JobStatus)) (model.JobStatus, error) {
-	id, err := a.startToWait(ctx, c, spec, nil)
-	if err != nil {
-		return model.JobStatus{}, err
-	}
-	return waitOrCancel(ctx, c, id, each)
 }
 
 // waitOrCancel waits for a job, cancels it when ctx ends, and then waits for its end.

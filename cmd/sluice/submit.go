@@ -56,6 +56,7 @@ Manual: docs/operate/clusters.md`,
 				return err
 			}
 			if job.DryRun {
+				job.submitted = true
 				return a.dryRun(c.Context(), cl, job, arrival{})
 			}
 			job.Name = job.name

@@ -28,7 +28,7 @@ type Compaction struct {
 	RewriteRows int64 `json:"rewrite_rows"`
 	// Why states what is wrong with the files, or why they are left unchanged.
 	Why string `json:"why"`
-	// Later is the number of files of another schema that another compaction can rewrite.
+	// Later is the number of files that are left to a later job, for example because they have another schema.
 	Later int `json:"later,omitempty"`
 
 	// Since is when a partition that is rewritten has become due; zero if that is not known.

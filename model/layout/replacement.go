@@ -109,6 +109,12 @@ func (f OldFile) SameVersion(o OldFile) bool {
 	return f.Path == o.Path && f.Size == o.Size && f.ETag == o.ETag && (f.ETag != "" || f.ModTime == o.ModTime)
 }
 
+// RemovedData reports whether a job has removed files or snapshots. It can do so without writing a row.
+func RemovedData(r *model.Receipt) bool {
+	t := r.Table
+	return r.FilesGone > 0 || r.Removed != nil || (t != nil && t.Expired+t.ExpiredFiles+t.OrphanFiles > 0)
+}
+
 // RemovalNotes returns the warnings of a removal, which may be nil, as notes.
 func RemovalNotes(r *model.Removal) model.Notes {
 	if r == nil {

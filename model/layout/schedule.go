@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -138,6 +139,11 @@ func PauseAfter(failures int, interval time.Duration) time.Duration {
 func withCompaction(r model.Receipt, c *model.Receipt) *model.Receipt {
 	r.Ended = c.Ended
 	r.Store.Add(c.Store)
+	if t := c.Table; t != nil && t.Expired+t.ExpiredFiles > 0 { // only the compaction expires snapshots
+		r.Table = new(*cmp.Or(r.Table, t))
+		r.Table.Expired = t.Expired
+		r.Table.ExpiredFiles, r.Table.ExpiredBytes = t.ExpiredFiles, t.ExpiredBytes
+	}
 	notes := r.AllNotes()
 	switch {
 	case c.State != model.JobSucceeded:

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/input/compact"
+	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/proto/transport"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/storage/scratch"
@@ -64,6 +65,8 @@ type Options struct {
 	ToResult bool
 	// Metrics, if set, count what the job does.
 	Metrics *monitor.Metrics
+	// oldFile is what a job with SingleFile replaces.
+	oldFile replace.File
 	// Files, when set, is called with the files of the new output before they are committed; again if that step is
 	// repeated.
 	Files func([]model.FileReceipt)
@@ -199,7 +202,8 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	}
 	files := work.New(work.Config{
 		Site: plan.Site{FS: fsys, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
-			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache, FewerThreads: e.fewerThreads},
+			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache,
+			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile},
 		Published: e.o.Files, Compaction: e.o.Compaction, Scratch: e.space,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}

@@ -13,7 +13,9 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/work"
+	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/scratch"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -23,10 +25,9 @@ import (
 // copied to its place. So the directory of the file gets no claim and no marker.
 type singleFile struct {
 	// spec has the format and the compression of the file. Its Out is absolute, and no link.
-	spec model.JobSpec
-	Effects
-	// replaced describes the old file, unless the job reads it: Notes then say what it loses.
-	replaced []removal.Partition
+	spec  model.JobSpec
+	old   replace.File
+	notes model.Notes
 }
 
 // newSingleFile returns the output of a job, or an error if the job could not write it. It changes nothing.
@@ -119,6 +120,7 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	job.NoFsync = !f.isRenamed() || !canMove(vfs.OS, filepath.Dir(job.Out), filepath.Dir(f.spec.Out))
 	files := o.Files
 	o.ToResult, o.Files = true, nil
+	o.oldFile = f.old
 	st, err = Run(ctx, o, job, func(now model.JobStatus) {
 		if watch != nil && !now.State.Terminal() { // the job has not succeeded before the file is in its place
 			watch(f.status(now))
@@ -156,24 +158,33 @@ func (f *singleFile) status(st model.JobStatus) model.JobStatus {
 
 // finish writes the file of a job that has succeeded, and fails the job if that is not possible.
 func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobStatus) {
+	r := st.Receipt
+	var removed *model.Removal
+	var warnings model.Notes
 	path, err := result.File()
 	if err == nil {
-		err = f.write(ctx, path, st.Receipt)
+		outcome := replace.Outcome{New: removal.Size{Rows: r.RowsOut, Bytes: r.BytesOut}, Filtered: r.Filtered,
+			Changes: r.Changes}
+		_, err = work.Reading(ctx, vfs.OS, work.CollectMemory, func(fsys vfs.FS) (err error) {
+			removed, warnings, err = f.old.Removal(ctx, fsys, &f.spec, outcome)
+			return err
+		})
 	}
 	if err == nil {
-		st.Receipt.Removed = f.Removed
-		if f.Removed != nil {
-			st.Receipt.FilesGone = 1
+		err = f.write(ctx, path, r)
+	}
+	if err == nil {
+		if r.Removed = removed; removed != nil {
+			r.FilesGone = 1
 		}
-		f.warnOfShrinking(removal.Size{Rows: st.Receipt.RowsOut, Bytes: st.Receipt.BytesOut})
-		st.Receipt.SetNotes(slices.Concat(f.Notes, st.Receipt.AllNotes()))
+		r.SetNotes(slices.Concat(f.notes, r.AllNotes(), warnings))
 		return
 	}
 	st.State, st.Failure = model.JobFailed, model.AsFailure(err, model.ReasonIO)
 	if ctx.Err() != nil {
 		st.State, st.Failure = model.JobCancelled, model.Failf(model.ReasonKilled, "interrupted")
 	}
-	st.Receipt.State, st.Receipt.Failure = st.State, st.Failure
+	r.State, r.Failure = st.State, st.Failure
 }
 
 // write moves, copies or converts the file of a result to its place, and records its size and the requests in the
@@ -216,21 +227,39 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// ForPlan returns the job whose plan shows what Run would do. It differs only for a job with SingleFile, whose output
-// it checks; the caller then shows the output of its own job, and the effects.
-func ForPlan(ctx context.Context, spec model.JobSpec) (model.JobSpec, Effects, error) {
+// OneFile is the partitioning that the plan of a single file shows.
+const OneFile = "one file"
+
+// Explain returns the plan of what Run does with a job without queries.
+func Explain(ctx context.Context, d work.DryRun, spec model.JobSpec) (e layout.Explanation, err error) {
 	if !spec.SingleFile {
-		return spec, Effects{}, nil
+		return d.Explain(ctx, spec)
 	}
 	f, err := newSingleFile(ctx, spec)
 	if err != nil {
-		return spec, Effects{}, err
+		return e, err
 	}
-	_, err = work.Reading(ctx, vfs.OS, work.CollectMemory, func(fsys vfs.FS) error {
-		f.foreseeShrinking(ctx, fsys)
-		return ctx.Err()
-	})
-	return f.planned(), f.Effects, err
+	d.OldFile = f.old
+	e, err = d.Explain(ctx, f.planned())
+	e.Out, e.Partitioning = spec.Out, OneFile
+	e.AddNotes(f.notes...)
+	return e, err
+}
+
+// ExplainQueries is Explain for a job with queries.
+func ExplainQueries(ctx context.Context, d work.DryRun, spec model.JobSpec) (q layout.Queries, err error) {
+	if !spec.SingleFile {
+		return d.Queries(ctx, spec)
+	}
+	f, err := newSingleFile(ctx, spec)
+	if err != nil {
+		return q, err
+	}
+	d.OldFile = f.old
+	q, err = d.Queries(ctx, f.planned())
+	q.Out, q.Partitioning = spec.Out, OneFile
+	q.AddNotes(f.notes...)
+	return q, err
 }
 
 // planned returns a job that is only planned, whose output does not exist.

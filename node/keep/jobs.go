@@ -47,17 +47,17 @@ func (k *Keeper) work(ctx context.Context, f *finding, b *budget) {
 		return
 	}
 	first := f.work.FirstBytes
-	for before := int64(math.MaxInt64); ; {
+	series.Repeat(func() int64 {
 		job := f.job
 		job.JobBytes = b.jobBytes(first)
 		switch {
 		case b.isOver(clock.Now(ctx)):
 			f.Reason = "the round has reached --max-time"
-			return
+			return 0
 		case job.JobBytes == noPartition && f.work.Files > 0:
 			f.Reason = "the round has reached --max-bytes"
 			k.onlyExpire(ctx, f)
-			return
+			return 0
 		}
 		least := max(min(int64(job.JobBytes), f.work.Bytes), f.work.FirstBytes)
 		b.spent += least // for the tables that begin meanwhile
@@ -65,19 +65,17 @@ func (k *Keeper) work(ctx context.Context, f *finding, b *budget) {
 		b.spent -= least
 		if failure != nil {
 			k.failed(ctx, f, failure)
-			return
+			return 0
 		}
 		b.served = true
-		left := series.FilesLeft(r)
 		// The receipt counts only row groups, and most of a tiny file is its footer.
 		b.spent += max(r.BytesIn, least)
-		if left == 0 || left >= before { // otherwise other writers change files as fast as they are merged
-			f.Due = left > 0
-			return
-		}
 		// The size of the next partition is not known here, so under a limit it is left to the next round.
-		before, first = left, math.MaxInt64
-	}
+		first = math.MaxInt64
+		left := series.FilesLeft(r)
+		f.Due = left > 0
+		return left
+	})
 }
 
 // failed records the failure of a job. A conflict is no fault: the table is still due in the next round.

@@ -1,12 +1,13 @@
 // Package series runs the jobs that one command needs. A job of a compaction merges the files of one schema, or a
-// limited size of a table, and reports how many files it has left; so does a job with --keep-options. A job that has
-// failed can have a successor, too (model.JobSpec.NextOf), unless its coordinator has already run that.
+// limited size of a table, and reports how many files it has left; so does a job with --keep-options. Repeat decides
+// whether another job follows: for commands, the Go client, keep and dry runs.
 //
 // It is internal to Sluice. Programs use package client.
 package series
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
@@ -16,45 +17,79 @@ import (
 // RunFunc runs one job to its end, in this process or on a cluster.
 type RunFunc func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error)
 
+// Repeat calls job until it returns that no files are left. Their number must fall: otherwise other writers add files
+// as fast as they are merged, and the compaction would not end.
+func Repeat(job func() (left int64)) {
+	for before := int64(math.MaxInt64); ; {
+		left := job()
+		if left == 0 || left >= before {
+			return
+		}
+		before = left
+	}
+}
+
 // Run runs a job, and those that continue its work. It calls ended, which may be nil and may add notes, with the last
-// state of each job that has ended and is not run again.
+// state of each job that has ended.
 //
 // The result is the state of the last job, whose receipt has the sums of all jobs that succeeded. If the first job does
 // not begin, or the end of a job is not known, the result is that of run.
 func Run(ctx context.Context, spec model.JobSpec, run RunFunc,
-	ended func(*model.JobStatus)) (model.JobStatus, error) {
+	ended func(*model.JobStatus)) (st model.JobStatus, err error) {
 	var done []*model.Receipt
 	limit, first := spec.TimeLimit(), time.Now()
-	for try := spec; ; {
-		began := time.Now()
-		var st model.JobStatus
-		err := ctx.Err()
-		if err == nil || len(done) == 0 {
-			st, err = run(ctx, try)
+	hasEnded := func() bool { return st.Job != "" && st.State.Terminal() }
+	Repeat(func() int64 {
+		if st.Receipt == nil {
+			st, err = run(ctx, spec)
+		} else {
+			done = append(done, st.Receipt)
+			if limit > 0 { // the jobs share the time
+				spec.Timeout = max(limit-time.Since(first), time.Millisecond).Round(time.Millisecond).String()
+			}
+			st, err = runNext(ctx, spec, run)
 		}
-		if next, again := spec.NextOf(try, st); again && err == nil && ctx.Err() == nil && isLeftToClient(try, st) {
-			try = next
-			continue
-		}
-		if len(done) > 0 && st.Job == "" && err != nil {
-			st, err = report.Unstarted(ctx, spec, began, err), nil
-		}
-		if st.Job == "" || !st.State.Terminal() {
-			return st, err
-		}
-		if ended != nil {
+		if hasEnded() && ended != nil {
 			ended(&st)
 		}
-		if err != nil || spec.IsSchedule() || !continues(done, &st) {
-			return withEarlier(done, st, &spec), err
+		if err != nil || spec.IsSchedule() || st.State != model.JobSucceeded || st.Receipt == nil {
+			return 0
 		}
-		done = append(done, st.Receipt)
-		if limit > 0 { // the jobs share the time
-			spec.Timeout = max(limit-time.Since(first), time.Millisecond).Round(time.Millisecond).String()
+		return FilesLeft(st.Receipt)
+	})
+	if !hasEnded() {
+		return st, err
+	}
+	return withEarlier(done, st, &spec), err
+}
+
+// runNext runs a job that follows another. If it cannot begin, it counts as failed, so that the user still gets the
+// receipt of the earlier jobs.
+func runNext(ctx context.Context, spec model.JobSpec, run RunFunc) (st model.JobStatus, err error) {
+	spec.Key = ""        // a cluster would return the job that has ended
+	spec.AsTheyAre = nil // the read list has these files now
+	began := time.Now()
+	if err = ctx.Err(); err == nil {
+		st, err = run(ctx, spec)
+	}
+	if st.Job == "" && err != nil {
+		return report.Unstarted(ctx, spec, began, err), nil
+	}
+	return st, err
+}
+
+// OnCluster returns a RunFunc that also runs the successor of a failed job (model.JobSpec.NextOf), if the coordinator
+// is too old to have done so.
+func OnCluster(run RunFunc) RunFunc {
+	return func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
+		for try := spec; ; {
+			st, err := run(ctx, try)
+			next, again := spec.NextOf(try, st)
+			if !again || err != nil || ctx.Err() != nil || !isLeftToClient(try, st) {
+				return st, err
+			}
+			try = next
 		}
-		spec.Key = ""        // a cluster would return the job that has ended
-		spec.AsTheyAre = nil // the read list has these files now
-		try = spec
 	}
 }
 
@@ -64,16 +99,6 @@ func isLeftToClient(spec model.JobSpec, end model.JobStatus) bool {
 	spec.Normalize()
 	return !spec.IsSchedule() && end.Spec.OnBadFile == spec.OnBadFile && len(end.Spec.Types) == len(spec.Types) &&
 		end.Spec.Replans == spec.Replans
-}
-
-// continues reports whether another job follows. The number of files that are left must fall: otherwise other writers
-// add files as fast as they are merged, and the compaction would not end.
-func continues(done []*model.Receipt, last *model.JobStatus) bool {
-	if last.State != model.JobSucceeded || last.Receipt == nil {
-		return false
-	}
-	left := FilesLeft(last.Receipt)
-	return left > 0 && (len(done) == 0 || left < FilesLeft(done[len(done)-1]))
 }
 
 // FilesLeft returns the number of files that a job has left. Coordinators of 0.4.0 report it only for tables.

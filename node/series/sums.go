@@ -53,8 +53,7 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, spec *model.JobSpe
 
 // add returns the receipt of two jobs that have succeeded one after the other. It changes no list of its arguments.
 func add(sum model.Receipt, next *model.Receipt) model.Receipt {
-	outdated := func(n model.Note) bool { return n.Code == model.CodeFilesLeft } // the next job has taken these files
-	sum.SetNotes(union(slices.DeleteFunc(sum.AllNotes(), outdated), next.AllNotes()))
+	sum.SetNotes(addNotes(sum.AllNotes(), next.AllNotes()))
 	sum.BadFiles = model.ShortBadFiles(union(sum.BadFiles, next.BadFiles), model.MaxBadFiles)
 	sum.LaterFiles = next.LaterFiles
 	sum.Table = addTables(sum.Table, next.Table)
@@ -79,6 +78,11 @@ func add(sum model.Receipt, next *model.Receipt) model.Receipt {
 	sum.Partitions += next.Partitions - int64(len(sum.HotKeys)+len(next.HotKeys)-len(both))
 	sum.HotKeys = layout.LargestValues(both)
 	return sum
+}
+
+func addNotes(sum, next model.Notes) model.Notes {
+	outdated := func(n model.Note) bool { return n.Code == model.CodeFilesLeft } // the next job has taken these files
+	return union(slices.DeleteFunc(sum, outdated), next)
 }
 
 func addCounts(sum, next *model.Receipt) {

@@ -66,9 +66,12 @@ func (d DryRun) Queries(ctx context.Context, spec model.JobSpec) (q layout.Queri
 	return q, err
 }
 
-// Compaction returns what a compaction does with each partition. If the job runs afterwards, its plan continues with
-// the result. Otherwise the other steps run here, and the result has the notes of the job.
-func (d DryRun) Compaction(ctx context.Context, spec model.JobSpec, runs bool) (c *compact.Selection, err error) {
+// Compaction returns what the next job of a compaction does with each partition.
+//
+// If merged is nil, the job runs afterwards, and its plan continues with the result. Otherwise the other steps run here
+// as if the files in merged were gone, the result has the notes of the job, and merged gets the job's files.
+func (d DryRun) Compaction(ctx context.Context, spec model.JobSpec,
+	merged compact.Merged) (c *compact.Selection, err error) {
 	job, err := compiled.From(spec)
 	if err != nil {
 		return nil, err
@@ -76,12 +79,12 @@ func (d DryRun) Compaction(ctx context.Context, spec model.JobSpec, runs bool) (
 	_, err = withStores(d.Site, d.Memory, func(s plan.Site) (err error) {
 		fsys := s.Files(ctx).WithCache(s.Cache)
 		defer func() { err = errors.Join(err, fsys.Close()) }()
-		if c, err = compact.Select(ctx, fsys, job); err != nil {
+		if c, err = compact.SelectAfter(ctx, fsys, job, merged); err != nil {
 			return err
 		}
-		if runs {
+		if merged == nil {
 			c.Store, c.Cache = s.Stores.Counts().Use(), s.Cache
-		} else if err = c.Foresee(ctx, &job); err == nil {
+		} else if err = c.Foresee(ctx, &job, merged); err == nil {
 			_, err = d.prepare(ctx, s, spec, c)
 		}
 		return err

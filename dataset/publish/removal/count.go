@@ -171,10 +171,10 @@ func (p *Partition) add(f File, alike Size) {
 	case f.Rows == Unknown:
 		f.Rows = int64(math.Round(float64(f.Bytes) * float64(alike.Rows) / float64(alike.Bytes)))
 		p.Kind = layout.Estimate
-	case f.opened && f.format() == model.FormatCSV: // it may have another header or other quotes than the job's files
-		p.Kind = layout.Estimate
 	case f.IsBound:
 		p.Kind = weaker(p.Kind, layout.UpperBound)
+	case f.opened && f.format() == model.FormatCSV: // it may have another header or other quotes than the job's files
+		p.Kind = layout.Estimate
 	}
 	rows := max(f.Rows-f.Deleted, 0)
 	p.Rows += rows

@@ -106,7 +106,7 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 	}
 	// A job that reads the rows which it replaces has its own note on those that it drops.
 	if r.Scope == layout.ScopeAll && !r.KeepsRows && carried == 0 && len(sum.Warnings) == 0 {
-		sum.Warnings = WarningsOnTotal(partitions, now).Texts()
+		sum.Warnings = warningsOnTotal(partitions, now).Texts()
 	}
 	return sum
 }
@@ -114,9 +114,9 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 // longRowBytes is more than almost any row takes. It gives a lower bound for the rows of a file that was not counted.
 const longRowBytes = 16 << 10
 
-// WarningsOnTotal returns a warning if a job that replaces a whole output leaves less than a tenth of it. Single
+// warningsOnTotal returns a warning if a job that replaces a whole output leaves less than a tenth of it. Single
 // partitions do not count, because the job may choose other ones. now.Bytes is 0 unless the formats are the same.
-func WarningsOnTotal(partitions []Partition, now Size) model.Notes {
+func warningsOnTotal(partitions []Partition, now Size) model.Notes {
 	all := Partition{Name: "the output"}
 	for _, p := range partitions {
 		all.Rows += p.Rows

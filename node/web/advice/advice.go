@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/node/history"
 )
@@ -100,7 +101,7 @@ func Of(r *history.Record) []Finding {
 func Otherwise(r *history.Record) Finding {
 	j := job{Record: r, seconds: r.Ended.Sub(r.Submitted).Seconds()}
 	f := Finding{Title: "No single cause delayed this job"}
-	if r.Receipt != nil && r.Receipt.Nothing != "" {
+	if r.Receipt != nil && r.Receipt.Nothing != "" && !layout.RemovedData(r.Receipt) {
 		return Finding{Title: "The job had nothing to do", Evidence: text("Reason: %v.", r.Receipt.Nothing)}
 	}
 	if j.seconds < 1 {

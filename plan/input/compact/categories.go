@@ -242,7 +242,6 @@ func (s *Selection) listOutside(ctx context.Context, fsys vfs.FS, job *compiled.
 // leaveForCategories excludes all partitions, because files of other partitions would have to change with them.
 func (s *Selection) leaveForCategories(job *compiled.Job, column string) {
 	s.nothing = fmt.Sprintf("the categories of column %s would not fit those in other partitions", column)
-	s.otherOrders = 0
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Rewrite > 0 || p.Later > 0 {
 			exclude(p, s.nothing)

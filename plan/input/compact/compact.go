@@ -57,8 +57,6 @@ type Selection struct {
 	tooBusy int
 	// named has the RelPath of the files whose names are data.
 	named map[string]bool
-	// overLimit counts the files that JobBytes leaves to the next job, and otherOrders those that need another order.
-	overLimit, otherOrders int64
 }
 
 // Reasons why a compaction has nothing to do.
@@ -72,6 +70,14 @@ const (
 // are not changed either, unless the job skips bad files. Data pages are checked for damage only if the job specifies
 // what happens to bad files.
 func Select(ctx context.Context, fsys vfs.FS, job compiled.Job) (*Selection, error) {
+	return SelectAfter(ctx, fsys, job, nil)
+}
+
+// Merged has the paths of the files that the earlier jobs of a dry run would have replaced.
+type Merged map[string]bool
+
+// SelectAfter is Select for an output that no longer has some files.
+func SelectAfter(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merged) (*Selection, error) {
 	job = withClustering(job, job.ClusterBy)
 	out, err := output.Resolve(ctx, fsys, job)
 	_, scheduled := job.QuietTime()
@@ -81,14 +87,14 @@ func Select(ctx context.Context, fsys vfs.FS, job compiled.Job) (*Selection, err
 	case err != nil:
 		return nil, err
 	case out.Kind == output.Table:
-		return selectTable(ctx, fsys, job, out.Ref)
+		return selectTable(ctx, fsys, job, out.Ref, merged)
 	}
 	if err := guard.NoPattern(ctx, fsys, job.Out); err != nil {
 		return nil, err
 	}
-	s, blocked, err := selectFiles(ctx, fsys, job, job.Unify)
+	s, blocked, err := selectFiles(ctx, fsys, job, merged, job.Unify)
 	if blocked != "" && scheduled && !job.Unify {
-		s, blocked, err = selectFiles(ctx, fsys, job, true)
+		s, blocked, err = selectFiles(ctx, fsys, job, merged, true)
 	}
 	if blocked != "" {
 		s.leaveForCategories(&job, blocked)
@@ -96,9 +102,9 @@ func Select(ctx context.Context, fsys vfs.FS, job compiled.Job) (*Selection, err
 	return s, err
 }
 
-// selectFiles is Select for plain files. With allQuiet a schedule also examines the partitions without small files.
+// selectFiles is SelectAfter for plain files. With allQuiet a schedule also examines partitions without small files.
 // blocked names a column whose categories would have to change in partitions that the job has not selected.
-func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job,
+func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merged,
 	allQuiet bool) (s *Selection, blocked string, err error) {
 	found, notes, err := existing.Selected(ctx, fsys, &job)
 	found, documents := scope.WithoutDocuments(found)
@@ -140,6 +146,7 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job,
 	if err := cmp.Or(s.checkBuckets(&job), s.checkClustering(&job)); err != nil {
 		return nil, "", err
 	}
+	s.files = slices.DeleteFunc(s.files, func(f file) bool { return merged[f.found.Path] })
 	if job.Unify {
 		if err := s.findLateCodes(ctx, fsys); err != nil {
 			return nil, "", err
@@ -159,7 +166,6 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job,
 func (s *Selection) choose(ctx context.Context, fsys vfs.FS, job *compiled.Job) (blocked string, err error) {
 	for again := true; again && err == nil; {
 		s.Partitions = s.decide(job)
-		s.listed.Work = workOf(s.Partitions)
 		s.keepOrder(job)
 		again = false
 		if job.OnBadFile == model.BadFileSkip || job.OnBadFile == model.BadFileLeave {
@@ -172,9 +178,9 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, job *compiled.Job) 
 	if len(s.categories.names) > 0 { // the files with categories must change together
 		return blocked, err
 	}
-	s.overLimit = limitCurves(s.Partitions, job)
+	limitCurves(s.Partitions, job)
 	if job.JobBytes != 0 {
-		s.overLimit += limit(s.Partitions, int64(job.JobBytes), math.MaxInt)
+		limit(s.Partitions, int64(job.JobBytes), math.MaxInt)
 	}
 	return blocked, err
 }
@@ -223,16 +229,29 @@ func Inspect(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parque
 	return in, nil
 }
 
-// Later returns the number of small files that the next compaction merges, because they have other columns or another
-// order.
-func (s *Selection) Later() int {
-	return int(s.otherOrders) + lists.Sum(s.Partitions, func(p layout.Compaction) int { return p.Later })
-}
-
 // decide selects files to rewrite among those that can be read.
 func (s *Selection) decide(job *compiled.Job) []layout.Compaction {
-	parts := lists.Of(s.mergeable(), func(group []int) []layout.Compaction { return s.decideGroup(group, job) })
-	return s.leaveBad(bestGroup(parts), job.OnBadFile)
+	// A damaged partition must not decide which schema comes first: the job would then merge nothing, and none follow.
+	damaged := lists.Set(lists.Of(s.unreadable(), func(f *file) string { return path.Dir(f.found.RelPath) }))
+	groups := lists.Of(s.mergeable(), func(group []int) []layout.Compaction {
+		parts := s.decideGroup(group, job)
+		for i := range parts {
+			if damaged[parts[i].Dir] && job.OnBadFile != model.BadFileSkip {
+				exclude(&parts[i], "")
+			}
+		}
+		return parts
+	})
+	sortGroups(groups)
+	// The new files of a job end the quiet time of their partition, so its other schemas wait for a later round.
+	quiet, _ := job.QuietTime()
+	taken := map[string]bool{}
+	s.listed.Work = workOf(slices.DeleteFunc(slices.Concat(groups...), func(p layout.Compaction) bool {
+		waits := taken[p.Dir] && quiet > 0 && !s.due[p.Dir].busy
+		taken[p.Dir] = taken[p.Dir] || p.Rewrite > 0
+		return waits
+	}))
+	return s.leaveBad(firstGroup(groups), job.OnBadFile)
 }
 
 // leaveBad adds the files that cannot be read to the figures of their partitions. It excludes these partitions from the

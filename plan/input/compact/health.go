@@ -13,11 +13,15 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/table/orphans"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/output"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Health describes an output as a compaction has found it.
@@ -103,40 +107,65 @@ type Upkeep struct {
 	Notes model.Notes `json:"note_details,omitempty"`
 }
 
-// Foresee sets Foreseen, Upkeep and the rows of the partitions, for a compaction that does not run.
-func (s *Selection) Foresee(ctx context.Context, job *compiled.Job) (err error) {
+// Foresee sets Foreseen, Upkeep and the rows of the partitions, for a job that does not run. It adds the chosen files
+// to merged.
+func (s *Selection) Foresee(ctx context.Context, job *compiled.Job, merged Merged) (err error) {
 	t, recordAt := s.table, s.recordAt
 	if t != nil {
 		recordAt = t.recordAt
 	}
 	for i, p := range s.Partitions {
-		s.Partitions[i].RewriteRows = lists.Sum(p.Chosen, func(file int) int64 { return recordAt(file).rows })
+		for _, record := range lists.Of(p.Chosen, recordAt) {
+			s.Partitions[i].RewriteRows += record.rows
+			merged[record.path] = true
+		}
 	}
 	if t == nil {
-		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(job), s.nameNotes(), s.orderNotes(job))
+		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(job), s.nameNotes(), s.orderNotes(job), laterNotes(s.Partitions))
 		return nil
 	}
-	s.Foreseen, _ = t.leftOut()
+	notes, _ := t.leftOut()
 	if t.snapshot.Untidy {
-		s.Foreseen = append(s.Foreseen, model.CodeTableCommit.Note(
+		notes = append(notes, model.CodeTableCommit.Note(
 			"the commit would also remove the delete files that apply to nothing, and merge "+
 				"small manifests"))
 	}
-	s.Upkeep = &Upkeep{Location: t.snapshot.Location, OrphanPaths: t.orphans.Locations, Notes: t.orphans.Notes}
-	s.Foreseen = append(s.Foreseen, t.orphans.Notes...)
-	if job.RemoveOrphans != "" {
-		s.Foreseen = append(s.Foreseen, t.orphans.Forecast())
+	s.Upkeep = &Upkeep{Location: t.snapshot.Location}
+	ofUpkeep, err := s.Upkeep.foresee(ctx, t.opened, t.job.Spec(), t.orphans)
+	s.Foreseen = slices.Concat(notes, laterNotes(s.Partitions), ofUpkeep)
+	return errors.Join(err, t.opened.Close())
+}
+
+// foresee adds the files that an expiry would remove now, and the orphans. It returns the notes for the user.
+func (u *Upkeep) foresee(ctx context.Context, t *locate.Opened, spec *model.JobSpec,
+	found orphans.Found) (model.Notes, error) {
+	u.OrphanPaths, u.Notes = found.Locations, found.Notes
+	notes := slices.Clone(found.Notes)
+	if spec.RemoveOrphans != "" {
+		notes = append(notes, found.Forecast())
 	}
-	o, expires := tablejob.ExpireOptions(ctx, t.opened, t.job.Spec())
+	o, expires := tablejob.ExpireOptions(ctx, t, spec)
 	if !expires {
-		return nil
+		return notes, nil
 	}
-	defer func() { err = errors.Join(err, t.opened.Close()) }()
 	o.DryRun = true
-	e, err := t.opened.Expire(ctx, o)
-	s.Upkeep.ExpiredPaths, s.Upkeep.Notes = e.Locations, slices.Concat(s.Upkeep.Notes, e.Notes)
-	s.Foreseen = slices.Concat(s.Foreseen, e.Notes, WouldExpire(e))
-	return err
+	e, err := t.Expire(ctx, o)
+	u.ExpiredPaths, u.Notes = e.Locations, slices.Concat(u.Notes, e.Notes)
+	return slices.Concat(notes, e.Notes, WouldExpire(e)), err
+}
+
+// NotesOnUpkeep describes the snapshots and orphans that a job would remove from its table now.
+func NotesOnUpkeep(ctx context.Context, fsys vfs.FS, job *compiled.Job) (_ model.Notes, err error) {
+	t, err := locate.Open(fsys, job.Spec(), output.TableOf(job).Ref)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, t.Close()) }()
+	found, err := tablejob.FindOrphans(ctx, t, job.Spec())
+	if err != nil {
+		return nil, err
+	}
+	return new(Upkeep).foresee(ctx, t, job.Spec(), found)
 }
 
 // ageNotes returns a warning for an age of snapshots that a running query can exceed. 6m is easily meant as six months.

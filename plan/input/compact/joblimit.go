@@ -3,6 +3,8 @@ package compact
 import (
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 )
@@ -14,19 +16,37 @@ const (
 	maxTableFiles = 10_000
 )
 
-// limit leaves partitions to a later job if those that have waited longer have enough bytes or files. It returns the
-// number of their chosen files.
-func limit(parts []layout.Compaction, maxBytes int64, maxFiles int) (later int64) {
+// postpone leaves the chosen files of a partition to a later job.
+func postpone(p *layout.Compaction) {
+	p.Later += p.Rewrite
+	exclude(p, p.Why)
+}
+
+// laterOf returns the number of files that a job leaves to later ones.
+func laterOf(parts []layout.Compaction) int64 {
+	return int64(lists.Sum(parts, func(p layout.Compaction) int { return p.Later }))
+}
+
+// laterNotes returns a note if a job leaves files to later ones.
+func laterNotes(parts []layout.Compaction) model.Notes {
+	later := laterOf(parts)
+	if later == 0 {
+		return nil
+	}
+	return model.Notes{model.CodeFilesLeft.Notef("%s left for the next job, because one job merges a limited amount "+
+		"of data with one schema and sort order", model.NumberOf(later, "small file"))}
+}
+
+// limit leaves partitions to a later job if those that have waited longer have enough bytes or files.
+func limit(parts []layout.Compaction, maxBytes int64, maxFiles int) {
 	bytes, files := int64(0), 0
 	for _, p := range dueFirst(parts) {
 		if (files == 0 && maxBytes > 0) || (bytes+p.RewriteBytes <= maxBytes && files+p.Rewrite <= maxFiles) {
 			bytes, files = bytes+p.RewriteBytes, files+p.Rewrite
 			continue
 		}
-		later += int64(p.Rewrite)
-		exclude(p, p.Why+", left for the next job")
+		postpone(p)
 	}
-	return later
 }
 
 // dueFirst returns the partitions that are rewritten, beginning with the one that has waited longest.
@@ -44,14 +64,12 @@ func dueFirst(parts []layout.Compaction) (due []*layout.Compaction) {
 const maxCurves = 64
 
 // limitCurves is limit for the number of curves.
-func limitCurves(parts []layout.Compaction, job *compiled.Job) (later int64) {
+func limitCurves(parts []layout.Compaction, job *compiled.Job) {
 	if len(job.ClusterBy) < 2 {
-		return 0
+		return
 	}
 	divided := slices.DeleteFunc(dueFirst(parts), func(p *layout.Compaction) bool { return p.After < 2 })
 	for _, p := range divided[min(len(divided), maxCurves):] {
-		later += int64(p.Rewrite)
-		exclude(p, p.Why+", left for the next job")
+		postpone(p)
 	}
-	return later
 }

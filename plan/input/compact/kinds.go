@@ -2,7 +2,6 @@ package compact
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
@@ -46,43 +45,32 @@ func (s *Selection) metadata(i int) filemeta.Existing {
 		KeyValue: s.files[i].keyValue}
 }
 
-// bestGroup returns what happens to each directory if the files of one group are compacted: of the group that loses the
-// most files. parts are the compactions of each group.
-func bestGroup(parts [][]layout.Compaction) []layout.Compaction {
-	if len(parts) == 0 {
+// sortGroups orders the compactions of some groups of files as jobs take them: first the one that saves the most files.
+func sortGroups(groups [][]layout.Compaction) {
+	saved := func(parts []layout.Compaction) int {
+		return lists.Sum(parts, func(p layout.Compaction) int { return max(p.Rewrite-p.After, min(p.Rewrite, 1)) })
+	}
+	slices.SortStableFunc(groups, func(a, b []layout.Compaction) int { return cmp.Compare(saved(b), saved(a)) })
+}
+
+// firstGroup returns what happens to each directory if only the first group is compacted.
+func firstGroup(groups [][]layout.Compaction) []layout.Compaction {
+	if len(groups) == 0 {
 		return nil
 	}
-	best, mostRemoved := 0, 0
-	for k := range parts {
-		removed := lists.Sum(parts[k], func(p layout.Compaction) int {
-			return max(p.Rewrite-p.After, min(p.Rewrite, 1))
-		})
-		if removed > mostRemoved {
-			best, mostRemoved = k, removed
-		}
-	}
-	out := parts[best]
-	for k, others := range parts {
-		if k == best {
-			continue
-		}
+	out := groups[0]
+	for _, others := range groups[1:] {
 		for _, o := range others {
 			i, known := slices.BinarySearchFunc(out, o.Dir,
 				func(p layout.Compaction, dir string) int { return cmp.Compare(p.Dir, dir) })
 			if !known {
 				out = slices.Insert(out, i, layout.Compaction{Dir: o.Dir, Why: o.Why})
-				if o.Rewrite > 0 {
-					out[i].Why = ""
-				}
 			}
 			p := &out[i]
 			p.Files, p.Bytes = p.Files+o.Files, p.Bytes+o.Bytes
-			if o.Rewrite > 0 {
-				if p.Why != "" {
-					p.Why += "; "
-				}
-				p.Why += fmt.Sprintf("%d files of another schema are left for the next run", o.Rewrite)
-				p.Later += o.Rewrite
+			p.Later += o.Rewrite
+			if p.Rewrite == 0 && o.Rewrite > 0 {
+				p.Why = o.Why
 			}
 		}
 	}

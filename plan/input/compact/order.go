@@ -137,19 +137,18 @@ func prevailingOrder(records []*orderRecord) (o rowOrder) {
 }
 
 // chooseOrder returns the order of the partition that has waited longest. A job has one order, so the partitions with
-// another one are left to the next job; later is the number of their chosen files.
-func chooseOrder(parts []layout.Compaction, recordAt func(file int) *orderRecord) (o rowOrder, later int64) {
+// another one are left to the next job.
+func chooseOrder(parts []layout.Compaction, recordAt func(file int) *orderRecord) (o rowOrder) {
 	for i, p := range dueFirst(parts) {
 		own := prevailingOrder(lists.Of(p.Chosen, recordAt))
 		if i == 0 {
 			o = own
 		}
 		if !slices.Equal(own, o) {
-			later += int64(p.Rewrite)
-			exclude(p, p.Why+" of another sort order, left for the next job")
+			postpone(p)
 		}
 	}
-	return o, later
+	return o
 }
 
 // chosenOf returns the chosen files of all partitions.
@@ -199,10 +198,10 @@ func (s *Selection) keepOrder(job *compiled.Job) {
 	}
 	// Files whose categories change must do so in one job.
 	if slices.ContainsFunc(chosen, func(i int) bool { return s.files[i].layout.OtherCategories }) {
-		s.order, s.otherOrders = prevailingOrder(lists.Of(chosen, s.recordAt)), 0
+		s.order = prevailingOrder(lists.Of(chosen, s.recordAt))
 		return
 	}
-	s.order, s.otherOrders = chooseOrder(s.Partitions, s.recordAt)
+	s.order = chooseOrder(s.Partitions, s.recordAt)
 }
 
 // orderNotes returns the notes about the chosen files that lose their order although the user has asked for no other.
@@ -219,8 +218,7 @@ func (t *tableSelection) keepOrder(parts []layout.Compaction) {
 	if len(t.job.SortWithin) > 0 {
 		return
 	}
-	o, later := chooseOrder(parts, t.recordAt)
+	o := chooseOrder(parts, t.recordAt)
 	t.job.SortWithin, t.output.Orders = o.sortBy()
-	t.output.Later += later
 	t.notes = append(t.notes, o.notes(lists.Of(chosenOf(parts), t.recordAt))...)
 }

@@ -33,7 +33,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	chosen, known, compacted := s.chosen()
 	late := lists.Of(s.files, func(f file) bool { return f.layout.LateCodes })
 	repairs, ofRepairs := repairsOf(s.Partitions, late, compacted.Later)
-	compacted.Repairs, notes = repairs, append(ofRepairs, notes...)
+	compacted.Repairs, notes = repairs, slices.Concat(ofRepairs, notes, laterNotes(s.Partitions))
 	if len(s.order) > 0 {
 		job.SortWithin, compacted.Orders = s.order.sortBy()
 	}
@@ -62,10 +62,6 @@ func (s *Selection) leftOut(job *compiled.Job) (notes model.Notes, skipped []mod
 		}
 		notes = append(notes, f.obstacleNote())
 	}
-	if later := s.Later(); later > 0 {
-		notes = append(notes, model.CodeFilesLeft.Notef("%d small files have other columns or another sort order, and "+
-			"one job merges only files that agree in both: the next compaction merges these with each other", later))
-	}
 	return notes, skipped
 }
 
@@ -79,7 +75,7 @@ func damageNote(dir string, damage error) model.Note {
 // are still in memory.
 func (s *Selection) chosen() (files []parquet.Found, known map[string]*parquet.File, compacted survey.Compacted) {
 	known = map[string]*parquet.File{}
-	compacted.Later = int64(s.Later()) + s.overLimit
+	compacted.Later = laterOf(s.Partitions)
 	for _, p := range s.Partitions {
 		if len(p.Chosen) > 0 {
 			compacted.Partitions++

@@ -57,8 +57,9 @@ type partition struct {
 	files []int
 }
 
-// selectTable is Select for a table.
-func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.Ref) (_ *Selection, err error) {
+// selectTable is SelectAfter for a table.
+func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.Ref,
+	merged Merged) (_ *Selection, err error) {
 	t := &tableSelection{job: job, now: clock.Now(ctx)}
 	if t.opened, err = locate.Open(fsys, job.Spec(), ref); err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 	if err := source.CheckAllowed(t.opened.Store.Guard, t.snapshot, files); err != nil {
 		return nil, err
 	}
-	t.group(files)
+	t.group(slices.DeleteFunc(files, func(f *table.File) bool { return merged[f.Location] }))
 	if err := t.findBounds(); err != nil {
 		return nil, err
 	}
@@ -98,6 +99,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 		return nil, err
 	}
 	t.keepOrder(parts)
+	t.output.Later = laterOf(parts)
 	t.keepFilters(parts)
 	t.notes = append(t.notes, suspectNotes(&job, parts, func(i int) bool { return t.files[i].opened.suspect })...)
 	return &Selection{Partitions: parts, table: t}, nil
@@ -152,7 +154,7 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 	r.Job.Unify = false // it has selected files; the table determines their columns
 	repairs, ofRepairs := repairsOf(parts, lists.Of(t.files, func(f tableFile) bool { return f.lateCodes }),
 		t.output.Later)
-	r.Compacted.Repairs, r.Notes = repairs, append(ofRepairs, r.Notes...)
+	r.Compacted.Repairs, r.Notes = repairs, slices.Concat(ofRepairs, r.Notes, laterNotes(parts))
 	var chosen listing.Listing
 	t.output.Partitions = map[string]table.Partition{}
 	for _, p := range parts {
@@ -199,10 +201,6 @@ func (t *tableSelection) leftOut() (notes model.Notes, skipped []model.BadFile) 
 	if len(stay) > 0 {
 		notes = append(notes, model.CodeNotCompacted.Notef("not compacted: %s; the first reason: %v",
 			units.Counted(int64(len(stay)), "data file"), stay[0]))
-	}
-	if t.output.Later > 0 {
-		notes = append(notes, model.CodeFilesLeft.Note("one job compacts only a part of a large table, and files of "+
-			"one sort order; left for the next one: "+units.Counted(t.output.Later, "file")))
 	}
 	return append(notes, busyNotes(t.tooBusy)...), skipped
 }

@@ -26,7 +26,8 @@ func TestAJobTakesWholePartitionsUpToItsLimit(t *testing.T) {
 			}
 			parts = append(parts, p)
 		}
-		later := limit(parts, 100, maxTableFiles)
+		limit(parts, 100, maxTableFiles)
+		later := laterOf(parts)
 		var taken []int64
 		for _, p := range parts {
 			if len(p.Chosen) > 0 {

@@ -33,12 +33,12 @@ func (t *tableSelection) decide() (parts []layout.Compaction, doubtful []int) {
 		}
 		parts[k] = c
 	}
-	t.work, t.output.Later = workOf(parts), 0
+	t.work = workOf(parts)
 	for k := range parts {
-		t.output.Later += t.shorten(&parts[k])
+		t.shorten(&parts[k])
 	}
-	t.output.Later += limitCurves(parts, &t.job)
-	t.output.Later += limit(parts, min(cmp.Or(int64(t.job.JobBytes), maxTableBytes), maxTableBytes), maxTableFiles)
+	limitCurves(parts, &t.job)
+	limit(parts, min(cmp.Or(int64(t.job.JobBytes), maxTableBytes), maxTableBytes), maxTableFiles)
 	return parts, doubtful
 }
 
@@ -147,19 +147,17 @@ func (t *tableSelection) arrivalsOf(files []int) (a arrivals) {
 	return a
 }
 
-// shorten limits a partition to the files of one job, and returns the number of the others.
-func (t *tableSelection) shorten(c *layout.Compaction) (later int64) {
+// shorten limits a partition to the files of one job.
+func (t *tableSelection) shorten(c *layout.Compaction) {
 	if c.Rewrite <= maxTableFiles {
-		return 0
+		return
 	}
 	for _, i := range c.Chosen[maxTableFiles:] {
 		c.RewriteBytes -= t.files[i].entry.Bytes
-		later++
+		c.Later++
 	}
 	c.Chosen, c.Rewrite = c.Chosen[:maxTableFiles], maxTableFiles
 	c.After = layout.FilesFor(c.RewriteBytes, int64(t.job.TargetFileSize))
-	c.Why += fmt.Sprintf("; %d of them are left for the next job", later)
-	return later
 }
 
 // addUnusable adds the files that cannot be rewritten to the figures of their partition. A damaged one excludes the

@@ -55,35 +55,36 @@ func warnOfBuckets(s *survey.Survey, read []parquet.Found) *survey.Survey {
 			"read the new files as a bucketed table", example, existing.BucketReaders(kind)))
 }
 
-// noteDroppedColumns adds a note to an overwrite in place that does not select all columns of its plain files.
-func noteDroppedColumns(s *survey.Survey) *survey.Survey {
+// DroppedColumns returns a note if a job does not select all columns of the plain files at or below some paths, which
+// it replaces by out.
+func DroppedColumns(s *survey.Survey, out string, roots ...string) model.Notes {
 	if len(s.Job.Select) == 0 || s.Schema == nil || s.Schema.Input.Table != nil {
-		return s
+		return nil
 	}
 	columns := map[string]bool{}
-	for _, root := range listing.ReplacedInputs(&s.Job) {
+	for _, root := range roots {
 		maps.Copy(columns, columnsBelow(s.Schema.Input, root))
 	}
 	kept := lists.Set(lists.Of(slices.Concat(s.Job.Select, model.DirectoryColumns(s.Job.PartitionBy)), strings.ToLower))
 	maps.DeleteFunc(columns, func(name string, _ bool) bool { return kept[strings.ToLower(name)] })
 	if len(columns) == 0 {
-		return s
+		return nil
 	}
-	return s.WithNotes(model.CodeDataRemoved.Notef(
+	return model.Notes{model.CodeDataRemoved.Notef(
 		"--select drops %s, and the job replaces its input: %s no longer has %s",
-		model.NumberOf(int64(len(columns)), "column"), s.Job.Out, strings.Join(slices.Sorted(maps.Keys(columns)), ", ")))
+		model.NumberOf(int64(len(columns)), "column"), out, strings.Join(slices.Sorted(maps.Keys(columns)), ", "))}
 }
 
-// columnsBelow returns the columns of the input files below a directory, including those of their directories.
+// columnsBelow returns the columns of the input files at or below a path, including those of their directories.
 func columnsBelow(in *footers.Input, root string) map[string]bool {
 	columns, kinds := map[string]bool{}, map[int]bool{}
 	for i := range in.Files {
 		rel, below := strings.CutPrefix(in.Files[i].Path, strings.TrimSuffix(root, "/")+"/")
-		if !below {
+		if !below && rel != root {
 			continue
 		}
 		kinds[in.KindOf[i]] = true
-		for _, column := range hive.Names(rel) {
+		for _, column := range hive.Names(strings.TrimPrefix(rel, root)) {
 			columns[column] = true
 		}
 	}
@@ -131,7 +132,7 @@ func InPlace(ctx context.Context, r *survey.Request, s *survey.Survey, read []pa
 	if r.Job.Replaces != compiled.ReplaceAll {
 		return s, nil
 	}
-	s = noteDroppedColumns(s)
+	s = s.WithNotes(DroppedColumns(s, s.Job.Out, listing.ReplacedInputs(&s.Job)...)...)
 	if !r.Job.HasLayout() {
 		s = warnOfFlattening(ctx, r.FS, s)
 	}

@@ -66,7 +66,8 @@ func notesOnOtherFormats(format model.Format, files []layout.OldFile) model.Note
 // ownInput returns the files of the output that a job reads, by their paths.
 func ownInput(s Findings) map[string]layout.OldFile {
 	fate := layout.Carried
-	if s.Job.Where != "" && !readsOnlyOutput(&s.Job) { // the new rows do not show how many old ones stay
+	dropsRows := s.Job.Where != "" || s.Changes.Supersedes
+	if dropsRows && !readsOnlyOutput(&s.Job) { // the new rows do not show how many old ones stay
 		fate = layout.Consumed
 	}
 	read := map[string]layout.OldFile{}

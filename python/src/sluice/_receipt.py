@@ -82,7 +82,12 @@ class Receipt(dict[str, Any]):
         aside = [("set aside", f"{path}: {why}") for path, why in self.set_aside.items()]
         aside += [("duplicate", f"{path}: {why}") for path, why in self.duplicates.items()]
         if self.get("nothing_to_do"):
-            return [("output", self.out), ("nothing to do", str(self["nothing_to_do"])), *aside]
+            table = self.get("table") or {}
+            removed = {name: table.get(name) for name in ("snapshots_expired", "expired_files", "orphan_files")}
+            removed["removed_rows"] = self.removed_rows
+            aside += [(name.replace("_", " "), f"{n:,}") for name, n in removed.items() if n]
+            label = "nothing written" if any(removed.values()) else "nothing to do"
+            return [("output", self.out), (label, str(self["nothing_to_do"])), *aside]
         changes = [("changes", str(self.changes))] if "changes" in self else []
         if changes and self["mode"] in ("delete", "compact"):
             return [("output", self.out), *changes, *(("note", n) for n in self.notes)]

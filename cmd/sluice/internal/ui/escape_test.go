@@ -27,7 +27,7 @@ func TestTextsOfOtherUsersAreEscaped(t *testing.T) {
 			return Executors(w, []model.ExecutorStatus{{Executor: text, Why: text}}, now)
 		},
 		"gc":      func(w io.Writer) error { return Leftovers(w, []publish.Leftover{{Out: text}}, false) },
-		"compact": func(w io.Writer) error { return Compactions(w, []layout.Compaction{{Dir: text}}, false) },
+		"compact": func(w io.Writer) error { return Compactions(w, []layout.Compaction{{Dir: text}}) },
 	} {
 		var b strings.Builder
 		if err := show(&b); err != nil {

@@ -24,7 +24,7 @@ func Plan(w io.Writer, e layout.Explanation, m model.Mode) error {
 	}
 	switch {
 	case e.Nothing != "" && e.Changes != nil:
-		p.line("nothing to do: %s", e.Nothing)
+		p.line("no row would change: %s", e.Nothing)
 	case e.Nothing != "":
 		p.line("nothing to read: %s", e.Nothing)
 	case !searchesOutput:

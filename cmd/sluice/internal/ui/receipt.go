@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // shownHotKeys is the number of the largest partitions in a receipt. The JSON document has all that the receipt
@@ -55,7 +56,7 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		head += fmt.Sprintf(", %s rows/s", Count(rate))
 	}
 	if r.Nothing != "" {
-		if (r.Landing != nil && r.Landing.Marked+r.FilesGone > 0) || (r.Table != nil && r.Table.OrphanFiles > 0) {
+		if layout.RemovedData(&r) || (r.Landing != nil && r.Landing.Marked > 0) {
 			p.line("job %s: %s", r.Job, r.Nothing)
 		} else {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)

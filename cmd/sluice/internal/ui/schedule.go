@@ -41,6 +41,8 @@ func runResult(r model.ScheduleRun) string {
 		return "failed: " + why
 	case r.State != model.JobSucceeded:
 		return "was " + why
+	case r.Nothing != "" && r.Compaction: // it may have expired snapshots
+		return "nothing to compact: " + r.Nothing
 	case r.Nothing != "":
 		return "nothing to do: " + r.Nothing
 	case r.Compaction:

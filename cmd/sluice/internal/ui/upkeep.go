@@ -16,7 +16,7 @@ const maxPartitionLines = 20
 
 // Compactions prints what a compaction does with the partitions, and the reasons. Of many partitions it lists those
 // with the most rewritten files, and has one line for the other ones that change, and one for those that do not.
-func Compactions(w io.Writer, parts []layout.Compaction, removesFiles bool) error {
+func Compactions(w io.Writer, parts []layout.Compaction) error {
 	lines, total := parts, sumOf(parts)
 	if len(parts) > maxPartitionLines {
 		lines = summarized(parts)
@@ -27,6 +27,9 @@ func Compactions(w io.Writer, parts []layout.Compaction, removesFiles bool) erro
 		if c.Rewrite > 0 {
 			what = fmt.Sprintf("%d into about %d", c.Rewrite, c.After)
 		}
+		if c.Later > 0 {
+			what += fmt.Sprintf("; %d in a later job", c.Later)
+		}
 		t.AppendRow([]any{c.Dir, Count(int64(c.Files)), Size(c.Bytes), what, c.Why})
 	}
 	p := &printer{w: w}
@@ -34,13 +37,10 @@ func Compactions(w io.Writer, parts []layout.Compaction, removesFiles bool) erro
 	if len(parts) > maxPartitionLines {
 		p.line("(--dry-run -o json lists each partition)")
 	}
-	switch {
-	case total.Rewrite > 0:
+	if total.Rewrite > 0 {
 		p.line("\n%s into about %s", counted(int64(total.Rewrite), "file"), Count(int64(total.After)))
-	case removesFiles:
-		p.line("\nnothing to rewrite")
-	default:
-		p.line("\nnothing to do")
+	} else {
+		p.line("\nnothing to rewrite") // the job may still expire snapshots or remove orphans
 	}
 	if total.RewriteRows > 0 {
 		changed := lists.Count(parts, func(c layout.Compaction) bool { return c.Rewrite > 0 })
@@ -78,7 +78,7 @@ func sumOf(parts []layout.Compaction) (sum layout.Compaction) {
 	for i, c := range parts {
 		sum.Files, sum.Bytes = sum.Files+c.Files, sum.Bytes+c.Bytes
 		sum.Rewrite, sum.After = sum.Rewrite+c.Rewrite, sum.After+c.After
-		sum.RewriteRows += c.RewriteRows
+		sum.RewriteRows, sum.Later = sum.RewriteRows+c.RewriteRows, sum.Later+c.Later
 		if i == 0 {
 			sum.Why = c.Why
 		} else if c.Why != parts[0].Why {
