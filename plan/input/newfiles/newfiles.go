@@ -157,7 +157,7 @@ func nothingNew(job *compiled.Job, run *landing.Run) string {
 			r.Settling, job.SettleTime()))
 	}
 	if r.NumSetAside > 0 {
-		parts = append(parts, fmt.Sprintf("%d set aside", r.NumSetAside))
+		parts = append(parts, fmt.Sprintf("%d set aside (`sluice status` says why)", r.NumSetAside))
 	}
 	if r.NumDuplicates > 0 {
 		parts = append(parts, model.NumberOf(r.NumDuplicates, "duplicate"))
