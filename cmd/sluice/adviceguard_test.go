@@ -31,6 +31,7 @@ var notAdvice = []string{
 	"or use `sluice query`", "`sluice query` selects the fields",
 	"`sluice query` can copy a column", "`sluice query` to compute other columns", "compute the column with `sluice query`",
 	"compute a column with `sluice query`", "`sluice query` computes other columns", "by a list with `sluice query`",
+	"filter by a list with `sluice query`", "(use `sluice query` for that)",
 	// commands that print rows
 	"is a device or a pipe",
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
@@ -40,6 +41,8 @@ var notAdvice = []string{
 	"`sluice submit --wait` waits for the end", "kept for sluice resume", "has ended the job in the table",
 	"it is an option of `sluice compact`, and of", "or sluice gc, has claimed the output",
 	"For sluice run -f or sluice submit -f", "Jobs appear here when",
+	// test_an_expiry_spares_a_registered_copy in python/tests follows it
+	"cannot tell which of the two is the original",
 }
 
 // followedElsewhere has the entry of TestAdviceWorks or the test that runs the command of a text. The key is a part of
