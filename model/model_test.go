@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestAttemptIDTextRoundTrip(t *testing.T) {
@@ -107,6 +109,7 @@ func TestContentHashAdds(t *testing.T) {
 
 // With a search for each name this takes minutes.
 func TestLongListsOfNames(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	names := make([]string, 300_000)
 	for i := range names {
 		names[i] = "c" + strconv.Itoa(i)

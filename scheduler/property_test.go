@@ -9,6 +9,7 @@ import (
 	"time"
 
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"pgregory.net/rapid"
 )
@@ -44,6 +45,7 @@ func (r *random) on(x model.ExecutorID) model.Incarnation {
 // stay right; a replay and a snapshot give the same state; and with one executor and no faults every
 // job ends, whatever its stages are, also after a restart from a snapshot.
 func TestRandomFacts(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHarness(rt)
 		h.cfg = Config{SpeculationMin: 100 * time.Millisecond, SpeculationPercent: 1}

@@ -1,8 +1,13 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 func TestACorrectedTimeGetsItsDay(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const job = "repartition --out mart "
 	for name, c := range map[string]struct{ format, rule, job string }{
 		"upsert of Delta":    {"delta", "date(ts) as ts_day", job + "in/a.parquet --mode upsert --unique-by id"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/shell"
@@ -69,6 +70,7 @@ func TestDeleteByACondition(t *testing.T) {
 }
 
 func TestDeleteByKeys(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const keys = "id;type\n1;b\n2;a\n3;a\n"
 	for name, line := range map[string]string{
 		"file":           "delete mart --matching people.txt --input-format csv --csv-delimiter ';'",

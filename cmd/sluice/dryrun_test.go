@@ -21,7 +21,10 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-func TestDryRunsAgreeWithJobs(t *testing.T) { compareDryRuns(t, 120) }
+func TestDryRunsAgreeWithJobs(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
+	compareDryRuns(t, 120)
+}
 
 func TestDryRunsAgreeWithManyJobs(t *testing.T) {
 	testpart.Only(t, "slow")

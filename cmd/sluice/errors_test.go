@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/proto/transport"
 	"github.com/sluice-engine/sluice/shuffle/gen"
@@ -102,6 +103,7 @@ func TestAdviceToWait(t *testing.T) {
 
 // TestMistakesGetOneClearLine holds the texts that people see when they mistype something.
 func TestMistakesGetOneClearLine(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	dir := t.TempDir()
 	t.Chdir(dir)
 	must(t, "gen", "events", "--out", "landing", "--rows", "200", "--files", "2", "--types", "3", "--progress", "none")

@@ -6,11 +6,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 const upsertFeed = "repartition landing --out mart --new --settle 0 --mode upsert --unique-by id"
 
 func TestAnUpsertReadsAPriceThatReturns(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const ten, first = "id,price\n1,10\n", "landing/05/1.csv"
 	for name, c := range map[string]struct {
 		third, flags   string

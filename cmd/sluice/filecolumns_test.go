@@ -68,6 +68,7 @@ func TestColumnsFromPaths(t *testing.T) {
 }
 
 func TestColumnsFromPathsKeepTheTypeOfTheOutput(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	t.Chdir(t.TempDir())
 	monthly(t, "in", "csv")
 	for out, c := range map[string]struct{ first, second, want string }{

@@ -5,9 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestADescriptionShowsOneShortName(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	dir := t.TempDir()
 	mart := filepath.Join(dir, "mart")
 	files := func(pattern string) []string {

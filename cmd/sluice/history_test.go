@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/history"
 )
@@ -55,6 +56,7 @@ func TestAHistoryThatCannotBeRightIsRefused(t *testing.T) {
 }
 
 func TestAHistoryThatCannotBeWrittenIsANote(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const note = "the job has no record in the history"
 	job := append(smallJob(t), "--history", writeFile(t, "file", ""), "--receipt", "receipt.json")
 	r := decode[model.Receipt](t, must(t, append(job, "-o", "json")...))

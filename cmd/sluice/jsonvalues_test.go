@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // jsonValues are awkward values, in groups that inference would give one type.
@@ -66,6 +68,7 @@ func checkLines(t *testing.T, path string, want []string) {
 }
 
 func TestJSONKeepsItsValues(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for seed := range uint64(4) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		lines := drawObjects(rng)
@@ -120,6 +123,7 @@ func checkKinds(t *testing.T, dir string, want []string) {
 }
 
 func TestComparedJSONKeepsItsValues(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	columns := slices.Concat(jsonValues[:8], [][]string{slices.Concat(jsonValues...)})
 	for seed, values := range columns {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // afterSample returns enough copies of a line that the next one is not in the sample, and their number.
@@ -14,6 +16,7 @@ func afterSample(line string) (string, int) {
 }
 
 func TestAPolicyAppliesOnlyToBadRecords(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	pad := strings.Repeat("x", 2000)
 	objects, numObjects := afterSample(`{"n":1,"o":{"a":1},"pad":"` + pad + "\"}\n")
 	objects += `{"n":2,"pad":"cut` + "\n" + `{"n":"many"}` + "\n" + `{"o":{"a":"many"}}` + "\n" +

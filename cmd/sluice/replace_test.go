@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestAnEmptyReplaceWhereIsRefused(t *testing.T) {
@@ -57,6 +59,7 @@ func TestAReceiptHasOneNumberOfRemovedFiles(t *testing.T) {
 }
 
 func TestAnOverwriteInPlaceNamesTheColumnsThatItDrops(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, format := range []string{"parquet", "csv", "ndjson"} {
 		t.Chdir(t.TempDir())
 		writeFile(t, "a.csv", "id,day,price\n1,2,3\n")

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -166,6 +167,7 @@ func TestARefusedAppendNamesAnOptionThatWorks(t *testing.T) {
 // TestBucketedTablesKeepTheirBuckets checks that no verb adds or merges files of a bucketed Spark table so that Spark
 // would return wrong rows.
 func TestBucketedTablesKeepTheirBuckets(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"landing", "more"} {
 		must(t, "gen", "events", "--out", dir, "--rows", "2000", "--files", "2", "--types", "3", "--progress", "none",

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -31,6 +32,7 @@ func land(t *testing.T, id int, k string) {
 func openFiles(t *testing.T) int { return len(entries(t, "/dev/fd")) }
 
 func TestEveryPrintsAReceiptForEachRun(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	t.Chdir(t.TempDir())
 	land(t, 0, "a")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -69,6 +71,7 @@ func TestEveryPrintsAReceiptForEachRun(t *testing.T) {
 }
 
 func TestCompactMergesPartitionsWithoutNewFiles(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("landing", 0o777); err != nil {
 		t.Fatal(err)

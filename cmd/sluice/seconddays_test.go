@@ -92,6 +92,7 @@ func TestAFirstValueAfterTheSampleGivesItsType(t *testing.T) {
 }
 
 func TestALocalTimeDoesNotFitPointsInTime(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for name, text := range map[string]string{
 		"z/b.csv":  "t\n2024-01-02 11:00:00\n",
 		"z/b.json": `{"t":"2024-01-02T11:00:00"}`,
@@ -111,6 +112,7 @@ func TestALocalTimeDoesNotFitPointsInTime(t *testing.T) {
 }
 
 func TestAGuessIsNotRepeatedWhileAFileContradictsIt(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	newZone(t)
 	for i, day := range []string{"26/06/2026", "03/08/2026", "08/23/2026"} {
 		writeFile(t, fmt.Sprintf("z/%d.csv", i), fmt.Sprintf("id,day\n%d,%s\n", i, day))

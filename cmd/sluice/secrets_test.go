@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/storage/s3test"
 )
 
@@ -51,6 +52,7 @@ func quotingStore(t *testing.T) (url string, traces func() string) {
 }
 
 func TestSignaturesAreWrittenNowhere(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	url, traces := quotingStore(t)
 	dir := t.TempDir()
 	t.Chdir(dir)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // eachCommand calls do with every command and the arguments that select it.
@@ -60,6 +62,7 @@ func TestCommonFlagsExist(t *testing.T) {
 }
 
 func TestLongHelpHasAllFlags(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	eachCommand(func(c *cobra.Command, args []string) {
 		help := must(t, append(args, "--help")...)
 		check := func(f *pflag.Flag) {

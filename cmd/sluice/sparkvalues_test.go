@@ -3,9 +3,12 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestTextThatIsNoNumberIsNotRemoved(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, layout := range []string{"-n 1", "--partition-by z", "--partition-by z --format delta"} {
 		t.Run(layout, func(t *testing.T) {
 			s := newTableScene(t)
@@ -25,6 +28,7 @@ func TestTextThatIsNoNumberIsNotRemoved(t *testing.T) {
 }
 
 func TestADeleteNeedsThePaddingOfChar(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	s := newTableScene(t)
 	const rows, metadata = "SELECT unnest(['DE ', 'FRA']) c", `{"__CHAR_VARCHAR_TYPE_STRING":"char(3)"}`
 	s.deltaTable(rows)

@@ -15,6 +15,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // arrowRows is an Arrow stream with n rows of two kinds.
@@ -115,6 +117,7 @@ func TestRowsOfACommand(t *testing.T) {
 
 // TestRowsAreConfirmed plays the program that starts this one: what it sends on the second channel decides.
 func TestRowsAreConfirmed(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, c := range []struct {
 		said, wrong string
 	}{

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // A dataset stores the option --type of a job for times, and later jobs apply it, also to an input without that column.
@@ -37,6 +38,7 @@ func TestAStoredTypeLetsNoUpsertEraseAColumn(t *testing.T) {
 
 // A job gives a column another type by reading the old files as input. Their rows still count as stored ones.
 func TestAnotherTypeOfAColumnCostsNoStoredRow(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for mode, c := range map[string]struct {
 		counts [4]int64
 		first  string
@@ -68,6 +70,7 @@ func TestAnotherTypeOfAColumnCostsNoStoredRow(t *testing.T) {
 }
 
 func TestKeysInTheCalendarOfSpark2AreFound(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, format := range []string{"parquet", "delta"} {
 		t.Run(format, func(t *testing.T) {
 			s := newScene(t, "", duckdbtest.Program(t).Path)

@@ -1,9 +1,14 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+)
 
 // These jobs commit although all their rows lose: they store a key, or remove a stored duplicate.
 func TestSupersededRowsGiveNoFile(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for options, removed := range map[string]int64{"--mode append --key monday": 0, "--mode upsert": 1} {
 		for _, execution := range []string{"fused", "staged"} {
 			t.Run(options+" "+execution, func(t *testing.T) {

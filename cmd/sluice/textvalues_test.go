@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // longLog returns a CSV file in which the column v has one value in all of the sample, and then other values. These
@@ -35,6 +36,7 @@ func distinctOfV(t *testing.T, path string) string {
 }
 
 func TestTheSizeOfAFileDoesNotDecideOnVersions(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, c := range []struct{ values, options, want string }{
 		{"3.1 3.10", "", `"3.1" "3.10"`},
 		{"3.10 3.9", "--on-bad-record skip", `"3.10" "3.9"`},
@@ -81,6 +83,7 @@ var _ = addAdvice(
 )
 
 func TestGermanNumbersFollowTheDelimiter(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const stock = "day;v;price;month\n13.02.2026;1.200;12,50;2024.10\n14.02.2026;1.000.000;3,90;2024.11\n"
 	const converted, warned = "--csv-out-delimiter ';' keeps the cells", "readers may take 1.200 for 1.2"
 	for _, c := range []struct{ text, job, want, note string }{
@@ -111,6 +114,7 @@ func TestGermanNumbersFollowTheDelimiter(t *testing.T) {
 }
 
 func TestAWebPageReplacesNoDataset(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	const page = "<!DOCTYPE html>\n<html>\n<p>Please sign in</p>\n</html>\n"
 	t.Chdir(t.TempDir())
 	must(t, "repartition", writeFile(t, "first.csv", "v\n1\n"), "--out", "mart")

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // names lists a directory, without the marker of a finished job.
@@ -25,6 +27,7 @@ func names(t *testing.T, dir string) []string {
 }
 
 func TestPartitionsByTime(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	dir := t.TempDir()
 	text := writeFile(t, filepath.Join(dir, "rows.csv"),
 		"id,ts,d\n1,2024-05-01T23:59:59.9Z,2024-05-01\n2,,\n3,1969-12-31T23:00:00Z,1969-12-31\n4,2024-05-02T00:00:00Z,2024-05-02\n")

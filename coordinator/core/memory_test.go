@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
@@ -55,6 +56,7 @@ func TestPlansAreAdmittedWhileTheyFit(t *testing.T) {
 }
 
 func TestJobsOfALargerCoordinatorContinue(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	e := newEnv(t, Config{})
 	e.submitPlan(planOfFiles("large", 10, 25_000))
 	e.cfg = oneMiB

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
@@ -131,6 +132,7 @@ func TestTheRewriteGetsThePlacesOfTheJob(t *testing.T) {
 }
 
 func TestLongListsOfAChangeSurviveARestart(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	const files, rowGroups = 40, 400
 	e := changeEnv(t, model.ModeUpsert, Config{})
 	p := withChange(testPlan("j", model.PartitionValue, 3), files, 0)

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // TestJobsThatChangeRows requires that such jobs violate no property, and that they succeed in spite of restarts, of
 // lost executors and of staged files that expire.
 func TestJobsThatChangeRows(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	for _, faults := range [][]Fault{nil, {CoordinatorCrash, LeaderChange, LogSnapshot, ExpiredFile, ExecutorLeaves,
 		ExecutorJoins}} {
 		changes, succeeded := 0, 0

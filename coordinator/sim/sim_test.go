@@ -169,6 +169,7 @@ func TestPassingFaultsCostNoWork(t *testing.T) {
 // TestASlowClusterKeepsItsOutputs makes all executors slow at a random time. A holder can still look slow if only its
 // requests were in progress at that time, which is seldom.
 func TestASlowClusterKeepsItsOutputs(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	r := sumOf(t, 50/slowdown, Options{Only: []Fault{SlowCluster}, Executors: 4})
 	if r.Succeeded != r.Jobs || r.MapsLost > 2 {
 		t.Errorf("%d of %d jobs succeeded, %d outputs were lost: want all, and at most 2", r.Succeeded, r.Jobs, r.MapsLost)
@@ -177,6 +178,7 @@ func TestASlowClusterKeepsItsOutputs(t *testing.T) {
 
 // TestReadersFollowHoldersThatLeave requires that running attempts continue at the copies of an executor that leaves.
 func TestReadersFollowHoldersThatLeave(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	r := sumOf(t, 150/slowdown, Options{Only: []Fault{ExecutorLeaves, ExecutorJoins}, Executors: 4})
 	if r.Unread > r.MapsLost || (r.Followed == 0 && slowdown == 1) {
 		t.Errorf("%d sources were followed, %d attempts failed to read, and %d outputs were lost: "+

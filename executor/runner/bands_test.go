@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/shuffle/gen"
@@ -31,6 +32,7 @@ func (j *job) idsByPartition(t *testing.T) map[string][]int64 {
 
 // With bands every row is in the same partition, and at the same place, as without them: in memory and on scratch.
 func TestBandsKeepEachRowInItsPlace(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	files, want := typesFiles(t, 1, 4, 100, 20)
 	id := []string{"id"}
 	for name, spec := range map[string]model.JobSpec{
@@ -103,6 +105,7 @@ func TestSmallPartitionsOfABandAreJoined(t *testing.T) {
 }
 
 func TestThePlanKnowsTheSizeOfTheMapOutputs(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	in := filepath.Join(t.TempDir(), "in")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 20_000, Files: 2, Types: 20, Seed: 1}); err != nil {
 		t.Fatal(err)
@@ -143,6 +146,7 @@ func TestThePlanKnowsTheSizeOfTheMapOutputs(t *testing.T) {
 
 // Each map task has few rows of a large sorted partition, with keys from all over it.
 func TestSlicesAfterTinyMapTasksFetchLittleElse(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	in := filepath.Join(t.TempDir(), "in")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 100_000, Files: 50, Types: 3, Seed: 1}); err != nil {
 		t.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -324,6 +325,7 @@ func writeTexts(t *testing.T, columns int) string {
 }
 
 func TestRewriteOfRowGroupsThatExceedTheMemory(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, columns := range []int{4, 1} {
 		old := writeTexts(t, columns)
 		j := newRewrite(t, old)

@@ -19,6 +19,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
@@ -215,6 +216,7 @@ func (j *job) checkPlan(t testing.TB, planned []layout.Directory) {
 
 // TestFilesHaveTheirSize runs jobs with random datasets. `make sweep` runs 300 of them, with the targets of real jobs.
 func TestFilesHaveTheirSize(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	first := 64
 	sets := 3
 	of := small

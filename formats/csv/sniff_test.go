@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // inferred reads a text in the dialect that is found in it.
@@ -45,6 +46,7 @@ func inferred(t *testing.T, name, text string, o Options) (columns string, rows 
 }
 
 func TestDialectsAreFound(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, c := range []struct {
 		name, text, columns string
 		rows                []string

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -77,6 +78,7 @@ func TestSpacesComeBack(t *testing.T) {
 
 // TestOwnFilesComeBack writes texts that look like parts of a dialect, and reads them in the dialect that is found.
 func TestOwnFilesComeBack(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for seed := range uint64(3000) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		texts := []string{

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -91,6 +92,7 @@ func (g *nestedText) value(f arrow.Field) string {
 
 // TestNestedColumnsInBlocks compares NextColumns with Next, for nested columns of any shape.
 func TestNestedColumnsInBlocks(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for seed := range uint64(150) {
 		g := &nestedText{Rand: rand.New(rand.NewPCG(seed, 0))}
 		g.space = []string{"", " "}[g.IntN(2)]

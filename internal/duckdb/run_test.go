@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // first runs a statement and returns its first row.
@@ -30,6 +31,7 @@ func first(t *testing.T, l duckdb.Limits, setup []string, last string) map[strin
 
 // A file that the run may not use is written by the test itself, next to one that it may use.
 func TestOnlyAllowedFiles(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	p := duckdbtest.Program(t)
 	dir := t.TempDir()
 	allowed, other := filepath.Join(dir, "allowed.parquet"), filepath.Join(dir, "other.parquet")

@@ -3,6 +3,8 @@ package memory
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 func TestClassesCoverEverySize(t *testing.T) {
@@ -22,6 +24,7 @@ func TestClassesCoverEverySize(t *testing.T) {
 }
 
 func TestBuffersAreUsedAgain(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	var b Buffers
 	defer func() {
 		if err := b.Close(); err != nil {

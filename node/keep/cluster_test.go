@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/keep"
 )
 
 func TestOnlyTheRecentFilesOfAStreamAreNotClustered(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for format, out := range outputs {
 		t.Run(format, func(t *testing.T) {
 			l := newLake(t, 1)

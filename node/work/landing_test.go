@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -442,6 +443,7 @@ func TestAReaderNoticesAWholeJob(t *testing.T) {
 }
 
 func TestAListOfManyJobsStaysSmall(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	w := newWorld(t, true)
 	var want []int
 	for id := range 135 {

@@ -137,6 +137,7 @@ var dividedQueries = []string{
 
 // The conditions are in the language of --where.
 func TestFilters(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	w := events(t)
 	for sql, want := range map[string]string{
 		"SELECT id FROM events WHERE kind = 3 AND city LIKE 'c%'":                                                                                  `"kind" = 3 AND ("city" >= 'c' AND "city" < 'd')`,

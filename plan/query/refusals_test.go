@@ -50,6 +50,7 @@ func TestQueriesForOneTask(t *testing.T) {
 }
 
 func TestMistakesInQueries(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	w := events(t)
 	for sql, want := range map[string]string{
 		"SELECT id,\n  citty FROM events":          `Referenced column "citty" not found in FROM clause!`,

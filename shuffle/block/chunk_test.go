@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 var allCodecs = []page.Codec{page.None, page.Snappy, page.Gzip, page.Zstd, page.LZ4}
@@ -41,6 +42,7 @@ func drawOptions(t *rapid.T) Options {
 // TestWhatWasEncodedIsDecoded appends batches to several chunks in different ways, and expects the same rows after
 // decoding, with the statistics that a simple comparison finds.
 func TestWhatWasEncodedIsDecoded(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	leaves := testLeaves(testSchema())
 	rapid.Check(t, func(t *rapid.T) {
 		leaf := rapid.SampledFrom(leaves).Draw(t, "leaf")

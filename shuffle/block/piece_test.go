@@ -18,6 +18,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/shuffle/order"
 )
 
@@ -126,6 +127,7 @@ func smallPiece(t testing.TB) ([]*schema.Column, []byte) {
 }
 
 func TestEveryPrefixAndFlipOfAPieceIsRefused(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	leaves, piece := smallPiece(t)
 	if _, err := DecodePiece(leaves, piece); err != nil {
 		t.Fatal(err)

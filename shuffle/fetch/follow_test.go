@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/sluice-engine/sluice/internal/memory"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/proto/wire"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -64,6 +65,7 @@ func TestBrokenConnectionsAreTriedFor15Seconds(t *testing.T) {
 
 // A holder stops at some position, and the coordinator sends another location. Each piece is returned once.
 func TestAFetchContinuesElsewhere(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	faults := map[string]func(*link){
 		"gone":   func(l *link) { l.down.Store(true) },
 		"silent": func(l *link) { l.mute.Store(true) },

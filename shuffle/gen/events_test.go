@@ -112,6 +112,7 @@ func readGroups(t *testing.T, name string, check func(*metadata.RowGroupMetaData
 
 // TestTheDataSetIsAsDescribed reads a set in the shape of the default one.
 func TestTheDataSetIsAsDescribed(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	const files, rows = 10, 100_003
 	dir := t.TempDir()
 	res, err := Events(t.Context(), Options{Dir: dir, Rows: rows, Files: files, Types: 500, Seed: 7})

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/recordtest"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
@@ -111,6 +112,7 @@ func appendText(t *testing.T, w *Writer, pieces []Piece) {
 
 // TestTextIsTheSameWithAnyThreadsAndMemory has a piece of two windows, small pieces, and a block that is declined.
 func TestTextIsTheSameWithAnyThreadsAndMemory(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	text := func(row int) (value, field string) {
 		switch {
 		case row == 50_000:

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
@@ -25,6 +26,7 @@ func textJob(t *testing.T) job {
 }
 
 func TestTextDependsNeitherOnThreadsNorOnSpills(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	j := textJob(t)
 	for _, j.Conf.SortBy = range [][]string{nil, {"event_id"}} {
 		var want [][]byte

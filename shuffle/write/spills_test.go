@@ -3,6 +3,7 @@ package write
 import (
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
@@ -10,6 +11,7 @@ import (
 
 // The number of spilled pieces grows with the input, and their memory must not.
 func TestFewSpilledPiecesAreInMemory(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	j := landing(t, 60_000, 8, 40)
 	j.RunRows = 1_000
 	j.MemoryBytes = 2 << 20

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
 )
@@ -39,6 +40,7 @@ func fusedFiles(t *testing.T, j job) (all [][]byte, hash model.ContentHash) {
 
 // Row groups have several batches and cross the ends of runs, and row groups of the output are written meanwhile.
 func TestThreadsDoNotChangeTheFiles(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	base := landing(t, 30_000, 4, 3)
 	base.BatchRows, base.RunRows = 2500, 5000
 	base.MemoryBytes, base.Conf.PieceRows = 1<<30, 3000

@@ -224,6 +224,7 @@ func TestAJobThatSleptAcrossACleaningDoesNotCommit(t *testing.T) {
 }
 
 func TestKeysAndReadListsSurviveTheCleaningOfARestore(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	f := newFeed(t, "", &memstore.Store{})
 	for i, key := range []string{"kept", "undone"} {
 		c := f.replacing(table.Append)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -17,6 +18,7 @@ import (
 
 // TestACrashAtEachStep ends a commit with a checkpoint at each operation. Another process continues or resolves it.
 func TestACrashAtEachStep(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	for _, continued := range []bool{false, true} {
 		for step, fired := int64(0), true; fired; step++ {
 			f := newFixture(t, plainProtocol, plainMetadata(`"delta.checkpointInterval":"1"`), addOf("a"), addOf("b"))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // Go does not write bzip2. These were made by Python's bz2 from "a,b\n1,x\n", "2,y\n", "", and 200,000
@@ -127,6 +128,7 @@ func TestACutFileIsTruncated(t *testing.T) {
 }
 
 func TestBombsAreRefused(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
 	zeros := strings.Repeat("\x00", 1<<20)
 	for name, b := range map[string][]byte{"x.gz": gzipped(t, zeros), "x.zst": zstandard(t, zeros), "x.bz2": bzippedBomb} {
 		if _, err := readAll(name, b, record.Limits{DecompressedBytes: 1 << 19}); err == nil ||

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -55,6 +56,7 @@ func cellByCell(f model.Format, lane *arrowlane.Schema, o formats.Options, rows 
 }
 
 func TestColumnsArePrintedAsCellByCell(t *testing.T) {
+	testpart.Only(t, "gate", "platforms")
 	var printed, refused int
 	for seed := range uint64(1500) {
 		g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), wild: seed%3 == 0, kinds: map[schema.Node]kind{}}
