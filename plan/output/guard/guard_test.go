@@ -136,7 +136,7 @@ func TestOneDataset(t *testing.T) {
 			if c.marker != "" {
 				plantest.Write(t, plantest.Files{"out/" + c.marker: ""})
 			}
-			wantRefused(t, "user: output is a folder of datasets...", c.refused, planning(t, ""))
+			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
 		})
 	}
 }
@@ -159,7 +159,7 @@ func TestAFileForEachTable(t *testing.T) {
 					strings.Repeat(",a", strings.Count(columns, ","))
 			}
 			enter(t, plantest.Files{"out/" + c.a + ".parquet": file(c.ofA), "out/" + c.b + ".parquet": file(c.ofB)})
-			wantRefused(t, "user: output is a folder of datasets...", c.refused, planning(t, ""))
+			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
 		})
 	}
 }
