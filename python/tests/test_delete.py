@@ -55,7 +55,7 @@ def test_the_index_of_a_series_is_no_part_of_the_key(orders: Path, name: str | N
     for dry_run in True, False:
         receipt = sluice.delete(orders, matching=keys, dry_run=dry_run)
         assert receipt.changes.removed == 3
-        assert "selects rows by these columns: id" in receipt.notes
+        assert "--matching selects rows by these columns: id" in receipt.notes
     assert rows(orders) == [(2, 1, "a")]
 
 

@@ -379,7 +379,7 @@ def test_advice_on_text_loses_no_value(tmp_path: Path, out: Path) -> None:
     invoice, quantity = must(file, "-n", 1, "--out", tmp_path / "first").notes
     assert "C536379" in invoice
     assert "--" not in invoice
-    must(file, "-n", 1, "--out", out, *advised(quantity, "; "))
+    must(file, "-n", 1, "--out", out, *advised(quantity, "; use "))
     assert read(out).to_pylist()[-1] == {
         "id": 200,
         "InvoiceNo": "C536379",
