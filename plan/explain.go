@@ -107,7 +107,7 @@ func (p *Plan) ExplainQueries(ctx context.Context) (layout.Queries, error) {
 func (p *Plan) forecast(ctx context.Context, o replace.Outcome,
 	byPartition func() ([]layout.PartitionRows, error)) (*model.Removal, model.Notes, error) {
 	if !replace.RemovesData(p.Findings) { // a single file is written to a new directory
-		return p.request.OldFile.Removal(ctx, p.fs, p.Job.Spec(), o)
+		return p.request.OldFile.Removal(ctx, p.fs, o)
 	}
 	return replace.Forecast(ctx, p.fs, p.Findings, p.Tasks.Replacement, p.Partitions, o.New.Rows, byPartition)
 }

@@ -44,7 +44,8 @@ func (f *singleFile) examine(ctx context.Context, fsys vfs.FS) error {
 	listed, _ := parquet.ListAll(ctx, fsys, []string{f.spec.Out}, func(string) bool { return false }) // it can be new
 	all := slices.Concat(listed.Files, listed.Empty)
 	if at := slices.IndexFunc(listing.Paths(all), f.isAt); at >= 0 {
-		f.old.Found = all[at]
+		f.old.Found, f.old.Text = all[at], f.spec.TextOptions
+		f.old.SkipsBad = f.spec.OnBadFile == model.BadFileSkip || f.spec.OnBadRecord == model.BadRecordSkip
 	}
 	return ctx.Err()
 }

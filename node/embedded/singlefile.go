@@ -166,7 +166,7 @@ func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobSt
 		outcome := replace.Outcome{New: removal.Size{Rows: r.RowsOut, Bytes: r.BytesOut}, Filtered: r.Filtered,
 			Changes: r.Changes}
 		_, err = work.Reading(ctx, vfs.OS, work.CollectMemory, func(fsys vfs.FS) (err error) {
-			removed, warnings, err = f.old.Removal(ctx, fsys, &f.spec, outcome)
+			removed, warnings, err = f.old.Removal(ctx, fsys, outcome)
 			return err
 		})
 	}

@@ -131,20 +131,20 @@ func (s *Selection) Foresee(ctx context.Context, job *compiled.Job, merged Merge
 				"small manifests"))
 	}
 	s.Upkeep = &Upkeep{Location: t.snapshot.Location}
-	ofUpkeep, err := s.Upkeep.foresee(ctx, t.opened, t.job.Spec(), t.orphans)
+	ofUpkeep, err := s.Upkeep.foresee(ctx, t.opened, &t.job, t.orphans)
 	s.Foreseen = slices.Concat(notes, laterNotes(s.Partitions), ofUpkeep)
 	return errors.Join(err, t.opened.Close())
 }
 
 // foresee adds the files that an expiry would remove now, and the orphans. It returns the notes for the user.
-func (u *Upkeep) foresee(ctx context.Context, t *locate.Opened, spec *model.JobSpec,
+func (u *Upkeep) foresee(ctx context.Context, t *locate.Opened, job *compiled.Job,
 	found orphans.Found) (model.Notes, error) {
 	u.OrphanPaths, u.Notes = found.Locations, found.Notes
 	notes := slices.Clone(found.Notes)
-	if spec.RemoveOrphans != "" {
+	if job.RemoveOrphans != "" {
 		notes = append(notes, found.Forecast())
 	}
-	o, expires := tablejob.ExpireOptions(ctx, t, spec)
+	o, expires := tablejob.ExpireOptions(ctx, t, job.Spec())
 	if !expires {
 		return notes, nil
 	}
@@ -165,7 +165,7 @@ func NotesOnUpkeep(ctx context.Context, fsys vfs.FS, job *compiled.Job) (_ model
 	if err != nil {
 		return nil, err
 	}
-	return new(Upkeep).foresee(ctx, t, job.Spec(), found)
+	return new(Upkeep).foresee(ctx, t, job, found)
 }
 
 // ageNotes returns a warning for an age of snapshots that a running query can exceed. 6m is easily meant as six months.

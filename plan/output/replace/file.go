@@ -19,6 +19,9 @@ type File struct {
 	// Input is the path by which the job reads the file, or "". IsOnlyInput reports that it reads no other file.
 	Input       string
 	IsOnlyInput bool
+	// SkipsBad reports that the job leaves out bad files or records. Text describes how it reads text.
+	SkipsBad bool
+	Text     model.TextOptions
 }
 
 // Outcome is what a job does with the rows that it reads, by its plan or by its receipt.
@@ -31,8 +34,7 @@ type Outcome struct {
 }
 
 // Removal counts what a job removes with the file, which must still exist, and returns the warnings about that.
-func (f *File) Removal(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
-	o Outcome) (*model.Removal, model.Notes, error) {
+func (f *File) Removal(ctx context.Context, fsys vfs.FS, o Outcome) (*model.Removal, model.Notes, error) {
 	if f.Path == "" {
 		return nil, nil, nil
 	}
@@ -40,19 +42,19 @@ func (f *File) Removal(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 	if o.Changes != nil {
 		dropped += o.Changes.Superseded
 	}
-	whole := layout.Replacement{Scope: layout.ScopeAll}
+	whole := ofSingleFile()
 	old := removal.File{Path: f.Path, Bytes: f.Size, ETag: f.ETag, Partition: ".", Key: ".", Rows: removal.Unknown}
 	switch {
 	case o.New.Rows == removal.Unknown:
 		whole.Scope, old.IsBound = layout.ScopeFiles, f.Input != ""
 		o.New.Rows = 0
-	case f.IsOnlyInput && spec.OnBadFile != model.BadFileSkip && spec.OnBadRecord != model.BadRecordSkip:
+	case f.IsOnlyInput && !f.SkipsBad:
 		old.Rows, old.Carried = o.New.Rows+dropped, true
 	case f.Input != "": // with other inputs, the new rows do not show how many of the dropped ones were in this file
 		old.Carried = f.IsOnlyInput || dropped == 0
 		old.IsBound = !old.Carried
 	}
-	partitions, err := removal.Count(ctx, fsys, &whole, []removal.File{old}, nil, spec.TextOptions)
+	partitions, err := removal.Count(ctx, fsys, &whole, []removal.File{old}, nil, f.Text)
 	removed := removal.Sum(&whole, partitions, removal.Written{old.Key: o.New})
 	notes := layout.RemovalNotes(removed)
 	if f.Input != "" {

@@ -55,6 +55,9 @@ func rulesOf(s Findings) (r layout.Replacement) {
 	return r
 }
 
+// ofSingleFile returns the replacement of a job that writes one file in place of another.
+func ofSingleFile() layout.Replacement { return layout.Replacement{Scope: layout.ScopeAll} }
+
 // readsOnlyOutput reports whether the only input of a job is the current state of its output, under any name.
 func readsOnlyOutput(job *compiled.Job) bool {
 	return job.AsOf == "" && len(listing.ReplacedInputs(job)) == len(job.Input)
