@@ -23,7 +23,7 @@ func TestEachOptionHasAVersion(t *testing.T) {
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[JobSpec]()) {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if f.IsExported() && !f.Anonymous && rows[key] != 1 {
-			t.Errorf("JobSpec.%s (%s) is in %d rows of model/versions.go, want 1: a new option gets a new version",
+			t.Errorf("JobSpec.%s (%s) is in %d rows of model/versions.go, want 1: add a new option to an unreleased version",
 				f.Name, key, rows[key])
 		}
 		delete(rows, key)

@@ -20,7 +20,8 @@ func TestSpecHasEveryOption(t *testing.T) {
 		}
 		given.Set(own)
 		if !reflect.DeepEqual(j.Spec(), &want) {
-			t.Fatalf("copyOptions lacks or confuses an option of type %s", own.Type())
+			t.Fatalf("copyOptions in plan/compiled/spec.go lacks or confuses an option of type %s: add `s.NAME = j.NAME`",
+				own.Type())
 		}
 	})
 }
