@@ -165,8 +165,7 @@ func (a *app) newRoot() *cobra.Command {
 	root.SetCompletionCommandGroupID(groupOther)
 	f := root.PersistentFlags()
 	f.StringVar(&a.logLevel, "log-level", "",
-		"log messages of `LEVEL` and above to stderr: debug, info, warn or error (default warn; info for coordinator "+
-			"and executor)")
+		"log messages of `LEVEL` and above to stderr: debug, info, warn or error (default warn; info for coordinator and executor)")
 	f.StringVar(&a.logFormat, "log-format", "",
 		"`FORMAT` of the messages on stderr: text (default), or json for one object per line")
 	section(f, sectionHere, "log-level", "log-format")

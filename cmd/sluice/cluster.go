@@ -35,11 +35,9 @@ func (f *clusterFlags) bind(c *cobra.Command, preset, text string) {
 // bindAccess defines the flags that every process and client of a cluster has.
 func (f *clusterFlags) bindAccess(c *cobra.Command) {
 	c.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"read the cluster's access token from `FILE`, or set SLUICE_TOKEN to the token itself. If FILE lists "+
-			"several, Sluice sends the first and accepts all")
+		"read the cluster's access token from `FILE`, or set SLUICE_TOKEN to the token itself. If FILE lists several, Sluice sends the first and accepts all")
 	c.Flags().StringVar(&f.tls.CA, "tls-ca", "",
-		"use TLS, and trust the CA certificates in `FILE`; with --tls-ca system, a client trusts its machine's CAs "+
-			"(env SLUICE_TLS_CA)")
+		"use TLS, and trust the CA certificates in `FILE`; with --tls-ca system, a client trusts its machine's CAs (env SLUICE_TLS_CA)")
 	c.Flags().StringVar(&f.tls.Cert, "tls-cert", "", "`FILE` with this process's TLS certificate (env SLUICE_TLS_CERT)")
 	c.Flags().StringVar(&f.tls.Key, "tls-key", "", "`FILE` with the private key for --tls-cert (env SLUICE_TLS_KEY)")
 	section(c.Flags(), sectionCluster, "token-file", "tls-ca", "tls-cert", "tls-key")
@@ -48,11 +46,9 @@ func (f *clusterFlags) bindAccess(c *cobra.Command) {
 // bindProcess defines the flags that only processes of a cluster have.
 func (f *clusterFlags) bindProcess(c *cobra.Command) {
 	c.Flags().StringVar(&f.gossipKeyFile, "gossip-key-file", "",
-		"read the key that encrypts gossip (the cluster's liveness checks) from `FILE` (default: derived from the "+
-			"token; env SLUICE_GOSSIP_KEY_FILE)")
+		"read the key that encrypts gossip (the cluster's liveness checks) from `FILE` (default: derived from the token; env SLUICE_GOSSIP_KEY_FILE)")
 	c.Flags().BoolVar(&f.insecure, "insecure", false,
-		"accept connections from other machines without a token; anyone who can connect can then run jobs and read "+
-			"their data")
+		"accept connections from other machines without a token; anyone who can connect can then run jobs and read their data")
 	section(c.Flags(), sectionCluster, "gossip-key-file", "insecure")
 }
 
@@ -77,8 +73,7 @@ func (a *app) protection(f clusterFlags, name string, log *slog.Logger) (p trans
 // bindClient is bind for commands that always call a coordinator.
 func (f *clusterFlags) bindClient(c *cobra.Command) {
 	f.bind(c, defaultAddr,
-		"`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR; "+
-			"default "+defaultAddr+")")
+		"`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR; default "+defaultAddr+")")
 }
 
 // tokens reads the tokens of the cluster from the file, or from the environment if there is no file.

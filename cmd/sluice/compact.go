@@ -56,25 +56,19 @@ Manual: docs/guides/compact-and-keep.md`,
 		},
 	}
 	j.option(c, sectionInput, "where",
-		"compact only the partitions that match `EXPRESSION`, such as \"day >= '2024-05-01'\"; it can use only "+
-			"partition columns")
+		"compact only the partitions that match `EXPRESSION`, such as \"day >= '2024-05-01'\"; it can use only partition columns")
 	j.option(c, sectionInput, "writer_time_zone", "for --where: "+writerTimeZoneHelp)
 	j.option(c, sectionInput, "on_bad_file",
-		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; leave does the same, but "+
-			"checks the files before the job starts; skip checks them too, and compacts the other files of that "+
-			"partition",
+		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; leave does the same, but checks the files before the job starts; skip checks them too, and compacts the other files of that partition",
 		valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
-		"sort the merged files by `COLUMNS`, such as 'ts desc'; files that need no merging are not sorted (default: "+
-			"keep the existing sort order)")
+		"sort the merged files by `COLUMNS`, such as 'ts desc'; files that need no merging are not sorted (default: keep the existing sort order)")
 	j.option(c, sectionMain, "cluster_by", reclusterHelp)
 	j.bindUnique(c,
-		"remove duplicate rows instead of merging files: keep one row for each value of `COLUMNS`; '*' compares "+
-			"whole rows",
+		"remove duplicate rows instead of merging files: keep one row for each value of `COLUMNS`; '*' compares whole rows",
 		"an arbitrary row is kept")
 	j.option(c, sectionMain, "unify",
-		"give all files of a plain directory the same schema: add missing columns as nulls, widen types and align "+
-			"pandas categories. Also rewrites files from older versions of Sluice that Spark misreads")
+		"give all files of a plain directory the same schema: add missing columns as nulls, widen types and align pandas categories. Also rewrites files from older versions of Sluice that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is then a table name")
 	j.bindExpiry(c, sectionMain, "afterwards")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)
@@ -93,24 +87,19 @@ Manual: docs/guides/compact-and-keep.md`,
 // bindExpiry defines the flags of an expiry. when begins the help.
 func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
 	j.option(c, group, "expire_snapshots",
-		when+" expire the table snapshots that were replaced more than `AGE` ago, such as 7d, and delete the files "+
-			"that only they use; this cannot be undone")
+		when+" expire the table snapshots that were replaced more than `AGE` ago, such as 7d, and delete the files that only they use; this cannot be undone")
 	j.option(c, group, "clean_log",
-		"with --expire-snapshots: also delete Delta log entries older than the table's delta.logRetentionDuration "+
-			"(30 days by default)")
+		"with --expire-snapshots: also delete Delta log entries older than the table's delta.logRetentionDuration (30 days by default)")
 }
 
-const reclusterHelp = "store rows with similar values of `COLUMNS` in the same files (Z-order), so that queries can " +
-	"skip files; this also rewrites large files that are poorly clustered (default: a Delta table's CLUSTER BY columns)"
+const reclusterHelp = "store rows with similar values of `COLUMNS` in the same files (Z-order), so that queries can skip files; this also rewrites large files that are poorly clustered (default: a Delta table's CLUSTER BY columns)"
 
-const orphansHelp = "delete files in the table's directory that no snapshot uses and that are older than `AGE`, such " +
-	"as 3d; choose an age above your longest write, or you can delete files that a writer has yet to commit"
+const orphansHelp = "delete files in the table's directory that no snapshot uses and that are older than `AGE`, such as 3d; choose an age above your longest write, or you can delete files that a writer has yet to commit"
 
 // The help of flags that compact and delete have in common.
 const (
 	inPlaceNameHelp    = "`NAME` of the job in job lists, receipts and metrics (default: the last part of DIR)"
-	inPlaceClusterHelp = "run the job on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env " +
-		"SLUICE_COORDINATOR)"
+	inPlaceClusterHelp = "run the job on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env SLUICE_COORDINATOR)"
 )
 
 // mergesFiles reports whether the job is a compaction that selects files by their sizes. One with --unique-by is

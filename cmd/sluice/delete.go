@@ -65,8 +65,7 @@ Manual: docs/guides/delete-and-upsert.md`,
 	return c
 }
 
-const matchingHelp = "delete the rows that match a row of `FILE` in all of that file's columns, such as a CSV file " +
-	"with a column user_id; also takes a directory, a URL, or - for standard input"
+const matchingHelp = "delete the rows that match a row of `FILE` in all of that file's columns, such as a CSV file with a column user_id; also takes a directory, a URL, or - for standard input"
 
 // bindKeyFormats defines the flags with which the file of --matching is read. The dataset determines its types.
 func (j *jobFlags) bindKeyFormats(c *cobra.Command) {
@@ -85,7 +84,6 @@ func (j *jobFlags) bindKeyFormats(c *cobra.Command) {
 func (j *jobFlags) bindUnique(c *cobra.Command, uniqueHelp, tieHelp string) {
 	j.option(c, sectionMain, "unique_by", uniqueHelp)
 	j.option(c, sectionMain, "newest_by",
-		"with --unique-by: among duplicates, keep the row with the highest value of `COLUMNS`, such as updated_at; "+
-			"null counts as lowest. In a tie, or without this flag, "+
+		"with --unique-by: among duplicates, keep the row with the highest value of `COLUMNS`, such as updated_at; null counts as lowest. In a tie, or without this flag, "+
 			tieHelp)
 }

@@ -71,8 +71,7 @@ func givenByUser(f *pflag.Flag) bool { return f != nil && f.Changed && f.Annotat
 
 func progressFlag(c *cobra.Command, v *string) {
 	c.Flags().StringVar(v, "progress", ui.ProgressAuto,
-		"`HOW`: how to show progress on stderr: auto (default; a bar in a terminal, otherwise plain), plain (lines "+
-			"of text), json or none")
+		"`HOW`: how to show progress on stderr: auto (default; a bar in a terminal, otherwise plain), plain (lines of text), json or none")
 	section(c.Flags(), sectionHere, "progress")
 	complete(c, "progress", ui.ProgressAuto, ui.ProgressPlain, ui.ProgressJSON, ui.ProgressNone)
 }

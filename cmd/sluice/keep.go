@@ -64,8 +64,7 @@ Manual: docs/guides/compact-and-keep.md`,
 	f.DurationVar(&k.every, "every", 0,
 		"start a round every `TIME`, such as 15m, until you stop the command (default: only one round)")
 	j.option(c, sectionMain, "expire_snapshots",
-		"expire the table snapshots that were replaced more than `AGE` ago, such as 7d, delete the files that only "+
-			"they use, and clean up old Delta log entries; this cannot be undone")
+		"expire the table snapshots that were replaced more than `AGE` ago, such as 7d, delete the files that only they use, and clean up old Delta log entries; this cannot be undone")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)
 	j.option(c, sectionMain, "cluster_by", reclusterHelp)
 	j.option(c, sectionMain, "compact_after",
@@ -78,13 +77,11 @@ Manual: docs/guides/compact-and-keep.md`,
 	section(f, sectionMain, "every", "exclude", "max-bytes", "max-time", "dry-run")
 	k.bindJobs(c, &j)
 	f.DurationVar(&k.OlderThan, "older-than", keep.DefaultOlderThan,
-		"delete the temporary files of crashed compactions once they are older than `AGE`; 0 deletes them now "+
-			"(default 24h)")
+		"delete the temporary files of crashed compactions once they are older than `AGE`; 0 deletes them now (default 24h)")
 	section(f, sectionAdvanced, "older-than")
 	j.flags.bind(f)
 	k.cluster.bind(c, "",
-		"run the compactions on the cluster whose coordinator is at `HOST:PORT`, up to 8 tables at a time; this "+
-			"process still checks the tables (env SLUICE_COORDINATOR)")
+		"run the compactions on the cluster whose coordinator is at `HOST:PORT`, up to 8 tables at a time; this process still checks the tables (env SLUICE_COORDINATOR)")
 	j.option(c, sectionHere, "metrics_file",
 		"write Prometheus metrics to `FILE` after each round; for node_exporter, end the name in .prom")
 	f.StringVar(&k.http, "http", "", "serve health checks and metrics (/metrics) at `HOST:PORT`")
@@ -103,12 +100,10 @@ func (*keepFlags) bindJobs(c *cobra.Command, j *jobFlags) {
 	j.option(c, sectionFiles, "verify", verifyOutputHelp,
 		valuesOf(model.VerifyRows, model.VerifyContent)...)
 	j.option(c, sectionAdvanced, "file_buckets",
-		"`HOW`: how to handle files with Hive-style names such as 000002_0: keep (default) treats the number as a "+
-			"bucket, and merges only files of the same bucket; ignore merges them freely",
+		"`HOW`: how to handle files with Hive-style names such as 000002_0: keep (default) treats the number as a bucket, and merges only files of the same bucket; ignore merges them freely",
 		valuesOf(model.FileBucketsKeep, model.FileBucketsIgnore)...)
 	j.option(c, sectionAdvanced, "on_bad_file",
-		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; skip checks the files first, "+
-			"and compacts the other files of that partition",
+		"`HOW`: how to handle a damaged file: fail (default) skips its whole partition; skip checks the files first, and compacts the other files of that partition",
 		valuesOf(model.BadFileFail, model.BadFileSkip)...)
 	j.bindDeltaCommits(c)
 	j.option(c, sectionAdvanced, "timeout",

@@ -47,8 +47,7 @@ Only this machine can connect, unless you choose another --http address and also
 		"serve the UI at `HOST:PORT`; port 0 picks a free port (default "+defaultPageAddr+")")
 	httpHostFlag(c, &o.Hosts)
 	f.StringVar(&cl.tokenFile, "token-file", "",
-		"require users to log in with one of the tokens in `FILE`, one per line (or set SLUICE_TOKEN to the token "+
-			"itself)")
+		"require users to log in with one of the tokens in `FILE`, one per line (or set SLUICE_TOKEN to the token itself)")
 	f.StringVar(&cl.tls.CA, "tls-ca", "",
 		"serve HTTPS; if you use no tokens, browsers need a client certificate from a CA in `FILE`")
 	f.StringVar(&cl.tls.Cert, "tls-cert", "",
@@ -61,8 +60,7 @@ Only this machine can connect, unless you choose another --http address and also
 
 func httpHostFlag(c *cobra.Command, v *[]string) {
 	c.Flags().StringSliceVar(v, "http-host", nil,
-		"allow browsers to reach the UI under the host name `NAME`, such as a proxy's; IP addresses, localhost and "+
-			"this machine's name always work; repeatable")
+		"allow browsers to reach the UI under the host name `NAME`, such as a proxy's; IP addresses, localhost and this machine's name always work; repeatable")
 }
 
 func (a *app) servePage(ctx context.Context, place string, o node.PageOptions, cl clusterFlags) (err error) {

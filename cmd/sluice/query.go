@@ -36,18 +36,15 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	q.option(c, sectionMain, "sort_within", sortWithinHelp)
 	q.option(c, sectionMain, "write_partition_columns", partitionColumnsHelp)
 	q.option(c, sectionMain, "mode",
-		"`MODE`: what to do if the output already has data: error (default), append, overwrite (replace all old "+
-			"data), overwrite_partitions (replace every partition that gets a new row) or ignore (do nothing)",
+		"`MODE`: what to do if the output already has data: error (default), append, overwrite (replace all old data), overwrite_partitions (replace every partition that gets a new row) or ignore (do nothing)",
 		valuesOf(model.ModeError, model.ModeAppend, model.ModeOverwrite, model.ModeOverwritePartitions, model.ModeIgnore)...)
 	q.option(c, sectionAdvanced, "replace_where", replaceWhereHelp)
 	q.option(c, sectionAdvanced, "by",
-		"split the input among tasks by `COLUMNS`, which must be keys that the query joins or groups by; with "+
-			"--exec, rows with the same value go to the same task (default: chosen from the query)")
+		"split the input among tasks by `COLUMNS`, which must be keys that the query joins or groups by; with --exec, rows with the same value go to the same task (default: chosen from the query)")
 	q.option(c, sectionAdvanced, "n", "run the query in `N` tasks (default: depends on the size of the input)")
 	f.StringSliceVar(&q.whole, "whole", nil, "broadcast these small `TABLES` to every task instead of splitting them")
 	f.StringVar(&q.command, "exec", "",
-		"run the shell `COMMAND` in each task instead of SQL; it reads and writes Arrow IPC streams on stdin and "+
-			"stdout")
+		"run the shell `COMMAND` in each task instead of SQL; it reads and writes Arrow IPC streams on stdin and stdout")
 	f.StringSliceVar(&q.columns, "columns", nil,
 		"the `COLUMNS` that the --exec command returns, such as 'id bigint, score double'")
 	section(f, sectionAdvanced, "whole", "exec", "columns")
@@ -58,8 +55,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	q.option(c, sectionInput, "plain_files", plainFilesHelp)
 	q.bindFiles(c)
 	q.bindFormats(c)
-	f.Lookup("format").Usage = "`FORMAT` of the result: csv, parquet, ndjson, json-array or arrow (default: parquet " +
-		"with --out DIR, csv in a pipe, and a table in a terminal)"
+	f.Lookup("format").Usage = "`FORMAT` of the result: csv, parquet, ndjson, json-array or arrow (default: parquet with --out DIR, csv in a pipe, and a table in a terminal)"
 	q.flags.bind(f)
 	q.bindShare(c)
 	q.bindExecution(c)

@@ -49,8 +49,7 @@ func (w *waiting) UnmarshalJSON(b []byte) error {
 func (j *jobFlags) waitFlag(c *cobra.Command) {
 	f := c.Flags()
 	f.Var(&j.flags.Wait, "wait",
-		"if another job is writing to the output, wait for it instead of failing with exit code 4; --wait=`TIME`, "+
-			"such as --wait=10m, sets a limit")
+		"if another job is writing to the output, wait for it instead of failing with exit code 4; --wait=`TIME`, such as --wait=10m, sets a limit")
 	f.Lookup("wait").NoOptDefVal = "true"
 	section(f, sectionMain, "wait")
 }

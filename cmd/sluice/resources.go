@@ -45,8 +45,7 @@ func (r *resources) bind(f *pflag.FlagSet) {
 	f.StringArrayVar(&r.TempDir, "temp-dir", nil,
 		"spill temporary data to `DIR`; repeat the flag to use several disks (default "+defaultTemp+")")
 	f.StringVar(&r.TempReserve, "temp-reserve", "",
-		"keep `SIZE`, or a share such as 20%, free on the disk of each --temp-dir (default: start no task in the "+
-			"last 5% or 1GiB, whichever is smaller)")
+		"keep `SIZE`, or a share such as 20%, free on the disk of each --temp-dir (default: start no task in the last 5% or 1GiB, whichever is smaller)")
 	f.IntVar(&r.Threads, "threads", 0,
 		"use `N` threads (default: one per CPU, within a container's CPU limit)")
 	f.IntVar(&r.Slots, "slots", 0,
@@ -136,5 +135,4 @@ func tempDirs(dirs []string) ([]string, error) {
 	return out, nil
 }
 
-const memoryLimitHelp = "use at most `SIZE` of memory, such as 4GiB (default: half of the machine's memory, or three " +
-	"quarters of a container's limit)"
+const memoryLimitHelp = "use at most `SIZE` of memory, such as 4GiB (default: half of the machine's memory, or three quarters of a container's limit)"

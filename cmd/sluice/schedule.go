@@ -21,19 +21,16 @@ import (
 // bindSchedule defines the flags that make a job a schedule.
 func (j *jobFlags) bindSchedule(c *cobra.Command) {
 	j.option(c, sectionMain, "every",
-		"with --new: keep running, and load new files every `TIME`, such as 5m; on a cluster, this creates a "+
-			"schedule that runs until you cancel it")
+		"with --new: keep running, and load new files every `TIME`, such as 5m; on a cluster, this creates a schedule that runs until you cancel it")
 	j.option(c, sectionMain, "compact",
 		"with --new: after loading, merge the small files in partitions that have received no new file for an hour")
 	j.option(c, sectionAdvanced, "compact_after",
-		"with --compact: merge a partition's files once it has received no new file for `TIME` "+
-			"(default "+model.DefaultCompactAfter+")")
+		"with --compact: merge a partition's files once it has received no new file for `TIME` (default "+model.DefaultCompactAfter+")")
 	j.option(c, sectionAdvanced, "compact_busy",
 		"with --compact: also compact partitions that are still receiving files, once they have 50 small ones")
 	j.bindExpiry(c, sectionAdvanced, "with --compact:")
 	j.option(c, sectionAdvanced, "unify",
-		"with --compact: also rewrite files that lack some of the dataset's columns, and files from older versions "+
-			"of Sluice that Spark misreads")
+		"with --compact: also rewrite files that lack some of the dataset's columns, and files from older versions of Sluice that Spark misreads")
 }
 
 // scheduleHere runs the jobs of a schedule in this process. With --every it ends at a signal, and that is no error.

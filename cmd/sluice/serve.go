@@ -67,20 +67,16 @@ Manual: docs/operate/clusters.md`,
 	f.StringSliceVar(&o.Join, "join", nil,
 		"`HOST:PORT` of the other coordinators, separated by commas; one reachable address is enough")
 	f.StringVar(&o.Advertise, "advertise", "",
-		"`HOST` that other processes use to reach this coordinator (default: the host in --listen, or this machine's "+
-			"name if that is 0.0.0.0)")
+		"`HOST` that other processes use to reach this coordinator (default: the host in --listen, or this machine's name if that is 0.0.0.0)")
 	gossipPortFlag(c, &o.GossipPort)
 	httpFlag(c, &o.HTTP, "the web UI (/), health checks")
 	httpHostFlag(c, &o.HTTPHosts)
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
-		"fail a job that has been stuck for `TIME` because the cluster has no executor, shuffle data does not "+
-			"arrive, or the storage does not respond (default 1m0s)")
+		"fail a job that has been stuck for `TIME` because the cluster has no executor, shuffle data does not arrive, or the storage does not respond (default 1m0s)")
 	f.Var((*model.Size)(&o.Memory), "memory-limit",
-		"`SIZE`: the coordinator's memory. Running jobs share a quarter of it, and a job that does not fit fails "+
-			"(default: the container's limit, or half of the machine's memory)")
+		"`SIZE`: the coordinator's memory. Running jobs share a quarter of it, and a job that does not fit fails (default: the container's limit, or half of the machine's memory)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
-		"let jobs access only paths and URLs below `PREFIX`, such as /lake or s3://lake, or the catalog with this "+
-			"URI; repeatable (default: any path except the cluster's secrets, and no catalog URI)")
+		"let jobs access only paths and URLs below `PREFIX`, such as /lake or s3://lake, or the catalog with this URI; repeatable (default: any path except the cluster's secrets, and no catalog URI)")
 	h.bindHistory(c, "", "each finished job")
 	duckDBFlag(f, &o.DuckDB)
 	cl.bindAccess(c)
@@ -90,14 +86,12 @@ Manual: docs/operate/clusters.md`,
 
 func gossipPortFlag(c *cobra.Command, v *int) {
 	c.Flags().IntVar(v, "gossip-port", 0,
-		"`PORT`: the TCP and UDP port for gossip, the liveness checks between the processes of a cluster (default: "+
-			"any free port)")
+		"`PORT`: the TCP and UDP port for gossip, the liveness checks between the processes of a cluster (default: any free port)")
 }
 
 func httpFlag(c *cobra.Command, v *string, what string) {
 	c.Flags().StringVar(v, "http", "",
-		"serve "+what+" (/livez, /readyz) and metrics (/metrics) at `HOST:PORT`; if you omit the host, only this "+
-			"machine can connect")
+		"serve "+what+" (/livez, /readyz) and metrics (/metrics) at `HOST:PORT`; if you omit the host, only this machine can connect")
 }
 
 func checkGossipPort(port int) error {
@@ -185,16 +179,14 @@ Manual: docs/operate/clusters.md`,
 	f := c.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.Listen, "listen", ":0",
-		"listen on `HOST:PORT`; if you omit the host, only this machine can connect, and port 0 picks a free port "+
-			"(default 127.0.0.1:0)")
+		"listen on `HOST:PORT`; if you omit the host, only this machine can connect, and port 0 picks a free port (default 127.0.0.1:0)")
 	f.StringVar(&o.Advertise, "advertise", "",
 		"`HOST` that other executors use to reach this one (default: the address that it listens on)")
 	gossipPortFlag(c, &o.GossipPort)
 	httpFlag(c, &o.HTTP, "health checks")
 	f.StringVar(&o.ID, "id", "", "unique `NAME` of this executor (default: derived from the host name)")
 	f.StringVar(&o.Node, "node", "",
-		"`NAME` of the physical machine, so that --replicas puts its copies on different machines (default: "+
-			"detected; env SLUICE_NODE)")
+		"`NAME` of the physical machine, so that --replicas puts its copies on different machines (default: detected; env SLUICE_NODE)")
 	f.DurationVar(&o.LeaveTimeout, "leave-timeout", defaultLeaveTimeout,
 		"after SIGTERM, take at most `TIME` to hand over work and exit (default 8s)")
 	f.Var((*model.Size)(&o.TempLimit), "temp-limit",
@@ -202,11 +194,9 @@ Manual: docs/operate/clusters.md`,
 	f.DurationVar(&o.KeepScratch, "keep-scratch", scratch.DefaultKeep,
 		"keep the temporary files of crashed executors for up to `TIME`, in case a job still needs them (default 24h)")
 	f.BoolVar(&o.RemoteBlocks, "remote-blocks", false,
-		"always fetch shuffle data over the network, instead of reading the files of executors on the same machine "+
-			"directly")
+		"always fetch shuffle data over the network, instead of reading the files of executors on the same machine directly")
 	f.BoolVar(&o.AllowExec, "allow-exec", false,
-		"let jobs run commands (sluice query --exec) on this machine; anyone who can submit a job can then run any "+
-			"program as this process's user")
+		"let jobs run commands (sluice query --exec) on this machine; anyone who can submit a job can then run any program as this process's user")
 	r.bind(f)
 	section(f, sectionProcess, "leave-timeout", "temp-limit", "keep-scratch", "remote-blocks", "allow-exec")
 	cl.bind(c, "", "`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR)")

@@ -50,12 +50,10 @@ options, and B as the job wrote it.`,
 		"split the CSV fields of B at `CHAR` (default: the same as --csv-delimiter)")
 	flags.option(c, sectionProcess, "threads", "read with `N` threads (default one per CPU)")
 	f := c.Flags()
-	f.Lookup("select").Usage = "compare only `COLUMNS`; 'a as b' compares column a of A with column b of B, and " +
-		"'* exclude (a, b)' ignores columns"
+	f.Lookup("select").Usage = "compare only `COLUMNS`; 'a as b' compares column a of A with column b of B, and '* exclude (a, b)' ignores columns"
 	f.Lookup("where").Usage = "compare the rows of A that match `EXPRESSION` with all rows of B"
 	f.Lookup("as-of").Usage += "; if A and B are the same table, B is its current state"
-	f.Lookup("hive-types").Usage = "give a column from the directory names of A a type, as `COLUMN=TYPE` " +
-		"(default its type in B)"
+	f.Lookup("hive-types").Usage = "give a column from the directory names of A a type, as `COLUMN=TYPE` (default its type in B)"
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c
