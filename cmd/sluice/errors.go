@@ -66,8 +66,7 @@ func (a *app) exitCode(err error) int {
 
 // endedByInterrupt reports whether the signal caused the error, and not a failure before it.
 func endedByInterrupt(err error) bool {
-	var f *model.Failure
-	if errors.As(err, &f) { // a step that the signal has stopped gives its usual reason
+	if f, ok := errors.AsType[*model.Failure](err); ok { // a step that the signal has stopped gives its usual reason
 		return f.Reason == model.ReasonKilled || errors.Is(f, context.Canceled)
 	}
 	return errors.Is(err, context.Canceled)
@@ -94,8 +93,7 @@ func (a *app) report(err error, c *cobra.Command) {
 	said := false
 	for _, e := range each(err) {
 		if interrupted && endedByInterrupt(e) {
-			var s *embedded.Suspended
-			if errors.As(e, &s) {
+			if s, ok := errors.AsType[*embedded.Suspended](e); ok {
 				a.stderr.Line("sluice: %s", s)
 			} else if !said {
 				a.stderr.Line("sluice: interrupted")

@@ -59,8 +59,7 @@ func (a *app) fromEnvironment(fs *pflag.FlagSet) (err error) {
 
 // firstCause returns the error of the flag's own parser.
 func firstCause(err error) string {
-	var invalid *pflag.InvalidValueError
-	if errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return plainCause(invalid).Error()
 	}
 	return err.Error()

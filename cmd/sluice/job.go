@@ -227,8 +227,7 @@ func (j *jobFlags) named(fs *pflag.FlagSet, err error) error {
 	out := make([]error, len(list))
 	for i, e := range list {
 		out[i] = e
-		var spec *model.SpecError
-		if errors.As(e, &spec) {
+		if spec, ok := errors.AsType[*model.SpecError](e); ok {
 			out[i] = fmt.Errorf("%s: %s", j.place(fs, spec), spec.Problem)
 		}
 	}

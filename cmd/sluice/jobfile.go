@@ -43,8 +43,7 @@ func (a *app) readJobFile(path string) (job, error) {
 
 // withoutPath removes the path from an error that is shown after the path.
 func withoutPath(err error) error {
-	var p *fs.PathError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err
 	}
 	return err
@@ -134,8 +133,7 @@ func setKey(key string, field reflect.Value, raw json.RawMessage) error {
 		raw = []byte(`"0"`)
 	}
 	err := json.Unmarshal(raw, field.Addr().Interface())
-	var wrong *json.UnmarshalTypeError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("want %s, got %s", kindOf(field.Type()), gotKind(wrong.Value))
 	}
 	if err != nil {

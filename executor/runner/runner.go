@@ -79,8 +79,7 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 		}
 		return res, nil
 	}
-	var p *parallel.PanicError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*parallel.PanicError](err); ok {
 		env.Log.Error("attempt panicked", "attempt", a.Attempt.String(), "panic", p.Value, "stack", string(p.Stack))
 	}
 	return model.AttemptResult{}, classify(ctx, a.Attempt, err)

@@ -44,8 +44,7 @@ func (d *DuckDB) Find() (*duckdb.Program, error) {
 	if d.program == nil {
 		p, err := duckdb.Find(d.Path)
 		if err != nil {
-			var f *model.Failure
-			if errors.As(err, &f) {
+			if _, ok := errors.AsType[*model.Failure](err); ok {
 				return nil, err
 			}
 			return nil, model.Failf(model.ReasonUser, "%w", err)

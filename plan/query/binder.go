@@ -57,8 +57,7 @@ func (b *binder) close() {
 func (b *binder) run(statement string, row any) error {
 	out, err := b.session.Rows(statement)
 	b.ended = err != nil
-	var e *duckdb.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*duckdb.Error](err); ok {
 		return withPosition(e, b.sql)
 	}
 	if err != nil {

@@ -56,7 +56,7 @@ func (ch *chooser) choose() (*choice, error) {
 			return
 		}
 		err := ch.prove(c)
-		if o, ok := asObstacle(err); ok {
+		if o, ok := errors.AsType[*obstacle](err); ok {
 			if reason == nil || o.step > reason.step {
 				reason = o
 			}

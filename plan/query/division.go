@@ -66,7 +66,7 @@ func (a *analysis) fallbackMaxWhole(tables tableReads) int64 {
 // there is none, because of reason.
 func (a *analysis) divisions(tables tableReads) (direct *choice, two *twoSteps, reason *obstacle, err error) {
 	direct, err = a.chooser(tables, a.task.plan).choose()
-	reason, ok := asObstacle(err)
+	reason, ok := errors.AsType[*obstacle](err)
 	if err != nil && !ok {
 		return nil, nil, nil, err
 	}

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -598,10 +597,4 @@ func columnNames(list []expression) string {
 		out = append(out, name)
 	}
 	return strings.Join(out, ", ")
-}
-
-// asObstacle returns err as an obstacle, if it is one.
-func asObstacle(err error) (o *obstacle, ok bool) {
-	ok = errors.As(err, &o)
-	return o, ok
 }

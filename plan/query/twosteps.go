@@ -57,7 +57,7 @@ func (a *analysis) inTwoSteps(tables tableReads, constants map[string]bool) (*tw
 		return nil, nil
 	}
 	if p.choice, err = a.chooser(tables, plan).choose(); err != nil {
-		if _, ok := asObstacle(err); ok {
+		if _, ok := errors.AsType[*obstacle](err); ok {
 			err = nil
 		}
 		return nil, err

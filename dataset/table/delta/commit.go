@@ -295,8 +295,7 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 
 // isDenied reports whether the only request of a write was refused, so that it has no effect later.
 func isDenied(err error) bool {
-	var request *storage.Error
-	if errors.As(err, &request) {
+	if request, ok := errors.AsType[*storage.Error](err); ok {
 		return request.Kind == storage.Denied && request.Op == storage.OpPut && request.Tries <= 1
 	}
 	var local *fs.PathError

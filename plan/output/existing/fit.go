@@ -164,8 +164,7 @@ func (d *DataSet) merge(old *schema.Schema, rows unify.Input, added []string) (*
 		return textColumns(old, rows.Schema)
 	}
 	merged, err := unify.Fit(old, rows)
-	var diff *parquet.Mismatch
-	if errors.As(err, &diff) {
+	if diff, ok := errors.AsType[*parquet.Mismatch](err); ok {
 		column := TopColumn(old, diff.Column)
 		return nil, &OtherType{Column: column,
 			error: model.Failf(model.ReasonUser,

@@ -136,8 +136,7 @@ func (m *merger) cannotMerge(parts []unify.Input, at int, err error) error {
 		}
 	}
 	hint := "no type can store the values of both: convert one of the files"
-	var diff *parquet.Mismatch
-	if errors.As(err, &diff) {
+	if diff, ok := errors.AsType[*parquet.Mismatch](err); ok {
 		column := existing.TopColumn(parts[at].Schema, diff.Column)
 		if option := m.textOption(column, parts[other].Schema, parts[at].Schema); option != "" {
 			hint += ", or make it text with " + option

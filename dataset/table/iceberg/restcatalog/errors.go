@@ -67,8 +67,7 @@ func (e *Error) unauthenticated() bool {
 
 // StatusOf returns the status of the answer that has caused an error; 0 for none.
 func StatusOf(err error) int {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Status
 	}
 	return 0
