@@ -111,9 +111,7 @@ func (w *Writer) Write(ctx context.Context, batch arrow.RecordBatch) error {
 	if err != nil {
 		w.count.Lock()
 		defer w.count.Unlock()
-		if w.lost == nil {
-			w.lost = err
-		}
+		w.lost = cmp.Or(w.lost, err)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/membership"
 )
@@ -74,10 +75,7 @@ func (s *server) reportWaiting(last *time.Time) {
 		return
 	}
 	*last = time.Now()
-	var seen []string
-	for _, m := range s.members.Coordinators() {
-		seen = append(seen, m.Addr)
-	}
+	seen := lists.Of(s.members.Coordinators(), func(m membership.Meta) string { return m.Addr })
 	args := []any{"wanted", s.o.Servers, "reached", strings.Join(seen, " "), "join", strings.Join(s.o.Join, " ")}
 	if text := s.greeted.Load(); text != nil && *text != "" {
 		args = append(args, "error", *text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/ordering"
 )
 
@@ -83,11 +84,7 @@ type Dictionary struct {
 
 // Bytes returns the size of Values as MaxBytes counts it.
 func (d *Dictionary) Bytes() int {
-	n := 0
-	for _, v := range d.Values {
-		n += len(v) + 4
-	}
-	return n
+	return lists.Sum(d.Values, func(v string) int { return len(v) + 4 })
 }
 
 // Decide returns the dictionary for the values. ordered states that the output should have an order. kept are some

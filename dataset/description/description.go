@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -73,11 +74,7 @@ func (d *Description) DecidesValues() bool {
 
 // PartitionNames returns the names of the partition columns.
 func (d *Description) PartitionNames() []string {
-	var names []string
-	for _, f := range d.Partitions {
-		names = append(names, f.Name)
-	}
-	return names
+	return lists.Of(d.Partitions, func(f arrow.Field) string { return f.Name })
 }
 
 // Rule returns the element of Derived that has made a column; "" if there is none.

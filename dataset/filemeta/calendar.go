@@ -1,6 +1,7 @@
 package filemeta
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -184,9 +185,7 @@ func joinCalendars(want *schema.Schema, from []*source, byValue []string) (pairs
 			if !calendarOf(s.pairs).old(datedOf(s.schema.Column(o.leaf))) {
 				continue
 			}
-			if first == nil {
-				first = s
-			}
+			first = cmp.Or(first, s)
 			if name := want.ColumnRoot(leaf).Name(); slices.Contains(byValue, name) {
 				used = name
 			}

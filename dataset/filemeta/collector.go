@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Collector collects the metadata of many files. It stores equal metadata once, so its size depends on the number of
@@ -193,10 +194,7 @@ func (c *Collector) Join(want *schema.Schema, byValue []string) (metadata.KeyVal
 	if len(from) == 0 {
 		return nil, nil
 	}
-	sources := make([]*source, len(from))
-	for i, g := range from {
-		sources[i] = g.source
-	}
+	sources := lists.Of(from, func(g *group) *source { return g.source })
 	p, err := join(want, sources, byValue)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package filemeta
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -29,11 +31,7 @@ type Existing struct {
 // ReasonUser.
 func (c *Collector) Fit(want *schema.Schema, kv metadata.KeyValueMetadata,
 	have []Existing) (metadata.KeyValueMetadata, error) {
-	var job []*source
-	for _, g := range c.sorted() {
-		job = append(job, g.source)
-	}
-	return fit(want, kv, have, job)
+	return fit(want, kv, have, lists.Of(c.sorted(), func(g *group) *source { return g.source }))
 }
 
 // FitRecords does the same as Collector.Fit for a job that reads text or Arrow files. own is their schema, described
@@ -82,12 +80,8 @@ func fit(want *schema.Schema, kv metadata.KeyValueMetadata, have []Existing,
 		return nil, err
 	}
 	out := pairs{}
-	for key, v := range d.pairs {
-		out[key] = v
-	}
-	for key, v := range d.others {
-		out[key] = v
-	}
+	maps.Copy(out, d.pairs)
+	maps.Copy(out, d.others)
 	out[keyArrow] = text
 	out[keyPandas] = joinPandas(want, from, decodeArrow(text).schema)
 	out[keySparkRow] = joinSpark(want, from, unitsFrom(want, from))

@@ -2,6 +2,7 @@ package filemeta
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -200,9 +201,7 @@ func geoColumn(n schema.Node, from []*source, decoded []object) (object, error) 
 
 func clone(o object) object {
 	out := make(object, len(o))
-	for key, v := range o {
-		out[key] = v
-	}
+	maps.Copy(out, o)
 	return out
 }
 

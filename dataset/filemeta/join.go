@@ -141,9 +141,7 @@ func Project(kv metadata.KeyValueMetadata, sc, out *schema.Schema) (metadata.Key
 	if err != nil {
 		return nil, err
 	}
-	for key, v := range d.others {
-		p[key] = v
-	}
+	maps.Copy(p, d.others)
 	if d.partitions != "" {
 		p[keyPartitions] = d.partitions
 	}

@@ -71,10 +71,7 @@ func joinPandas(want *schema.Schema, from []*source, types *arrow.Schema) string
 	if len(all) == 0 {
 		return ""
 	}
-	out := object{}
-	for key, v := range all[0] {
-		out[key] = v
-	}
+	out := clone(all[0])
 	columns := []any{}
 	complete := true
 	for i := range want.Root().NumFields() {
@@ -170,10 +167,7 @@ func inZone(c object, name string, types *arrow.Schema) object {
 	if !ok || t.TimeZone == "" {
 		return nil
 	}
-	out := object{}
-	for key, v := range c {
-		out[key] = v
-	}
+	out := clone(c)
 	out["metadata"] = object{"timezone": t.TimeZone}
 	return out
 }

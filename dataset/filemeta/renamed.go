@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -34,11 +35,7 @@ func WithRenamedMetadata(sc *arrow.Schema, renames model.Renames) *arrow.Schema 
 	own := sc.Metadata()
 	renamed := pairs(own.ToMap()).renamed(renames)
 	keys := slices.DeleteFunc(slices.Clone(own.Keys()), func(key string) bool { _, has := renamed[key]; return !has })
-	values := make([]string, len(keys))
-	for i, key := range keys {
-		values[i] = renamed[key]
-	}
-	meta := arrow.NewMetadata(keys, values)
+	meta := arrow.NewMetadata(keys, lists.Of(keys, func(key string) string { return renamed[key] }))
 	return arrow.NewSchema(sc.Fields(), &meta)
 }
 

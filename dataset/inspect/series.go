@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/packed"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -164,10 +165,7 @@ func (a *Answers) reach(n int) *part {
 		a.running.Go(func() {
 			defer close(p.ended)
 			p.answers = a.ask(from, to)
-			size := 0
-			for _, answer := range p.answers {
-				size += len(answer)
-			}
+			size := lists.Sum(p.answers, func(answer []byte) int { return len(answer) })
 			a.mu.Lock()
 			defer a.mu.Unlock()
 			a.largest = max(a.largest, size)

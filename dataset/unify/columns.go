@@ -140,11 +140,7 @@ func Renamed(sc *schema.Schema, renames model.Renames) (*schema.Schema, error) {
 		return sc, nil
 	}
 	fields := Fields(sc)
-	names := make([]string, len(fields))
-	for i, n := range fields {
-		names[i] = n.Name()
-	}
-	for i, name := range renames.OfAll(names) {
+	for i, name := range renames.OfAll(lists.Of(fields, schema.Node.Name)) {
 		var err error
 		if fields[i], err = Rename(fields[i], name); err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -286,10 +287,7 @@ var orderDependent = []string{
 // checkWhole refuses functions that could return another result in each task.
 func (p *prover) checkWhole(list []expression) error {
 	for _, e := range list {
-		name := e.Function.name()
-		if name == "" {
-			name = e.Type
-		}
+		name := cmp.Or(e.Function.name(), e.Type)
 		if slices.Contains(orderDependent, name) {
 			return p.fail("%s could choose other rows in each task", strings.ToLower(strings.TrimPrefix(name, "WINDOW_")))
 		}
@@ -588,13 +586,5 @@ func functionNames(list []expression) string {
 
 // columnNames returns the columns in the expressions for a message.
 func columnNames(list []expression) string {
-	var out []string
-	for _, e := range list {
-		name := e.Alias
-		if name == "" {
-			name = "an expression"
-		}
-		out = append(out, name)
-	}
-	return strings.Join(out, ", ")
+	return strings.Join(lists.Of(list, func(e expression) string { return cmp.Or(e.Alias, "an expression") }), ", ")
 }

@@ -21,12 +21,7 @@ type read struct {
 
 // cost returns the bytes of the columns that the query uses.
 func (r *read) cost() int64 {
-	n := 0
-	for _, used := range r.used {
-		if used {
-			n++
-		}
-	}
+	n := lists.Count(r.used, func(used bool) bool { return used })
 	return r.table.Bytes * int64(max(n, 1)) / int64(max(len(r.used), 1))
 }
 

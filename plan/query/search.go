@@ -1,6 +1,10 @@
 package query
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/sluice-engine/sluice/internal/lists"
+)
 
 // search collects the columns that a plan compares. Each column of each table is a part of its own. Parts become one
 // class if the query compares them, so that a key can consist of classes.
@@ -101,11 +105,7 @@ func (s *search) keys() [][]int {
 		}
 	}
 	for _, set := range s.sets {
-		key := make([]int, len(set))
-		for i, part := range set {
-			key[i] = s.find(part)
-		}
-		add(key)
+		add(lists.Of(set, s.find))
 	}
 	for i := 0; i < len(keys); i++ {
 		for _, other := range keys[:i] {

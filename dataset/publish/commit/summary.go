@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
@@ -36,13 +37,7 @@ func IsSummary(file string) bool {
 
 // Summaries returns the summaries among some files.
 func Summaries(files []layout.OldFile) []layout.OldFile {
-	var out []layout.OldFile
-	for _, f := range files {
-		if IsSummary(f.Path) {
-			out = append(out, f)
-		}
-	}
-	return out
+	return lists.Filter(files, func(f layout.OldFile) bool { return IsSummary(f.Path) })
 }
 
 // Outdated returns the summaries that no longer fit when files of an output were added or removed. A summary above the

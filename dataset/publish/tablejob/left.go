@@ -14,12 +14,7 @@ import (
 // describeLeft returns the number of the old files in the partitions that a commit has left, and a note about them.
 func (p *Plan) describeLeft(keys []string) (files int64, note string) {
 	left := lists.Set(keys)
-	var dirs []string
-	for _, dir := range slices.Sorted(maps.Keys(p.Partitions)) {
-		if left[p.Partitions[dir].Key] {
-			dirs = append(dirs, dir)
-		}
-	}
+	dirs := lists.Filter(slices.Sorted(maps.Keys(p.Partitions)), func(dir string) bool { return left[p.Partitions[dir].Key] })
 	files = int64(lists.Count(p.Change.Removed, func(r table.Removed) bool { return left[r.Partition] }))
 	return files, publish.NoteOnLeft(p.Job, dirs, files)
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/apache/arrow-go/v18/parquet/file"
 	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // record is the value of a group of a checkpoint: one value for each of its fields. A value is nil, a record, a string,
@@ -142,11 +144,7 @@ func mapRecord(m texts) record {
 }
 
 func listRecord(list []string) record {
-	var elements []record
-	for _, e := range list {
-		elements = append(elements, record{e})
-	}
-	return record{elements}
+	return record{lists.Of(list, func(e string) record { return record{e} })}
 }
 
 func orNull[T any](p *T) any {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // originsProperty has the origin of each snapshot that keysProperty names, so that it outlasts the snapshot. Its name
@@ -53,10 +55,7 @@ func (o origin) compare(other origin) int {
 }
 
 func originEntry(id int64, o origin) string {
-	var parts []string
-	for _, n := range []int64{id, o.sequence, o.timeMs, o.parent} {
-		parts = append(parts, strconv.FormatInt(n, 36))
-	}
+	parts := lists.Of([]int64{id, o.sequence, o.timeMs, o.parent}, func(n int64) string { return strconv.FormatInt(n, 36) })
 	if o.offLine {
 		parts = append(parts, offLineMark)
 	}

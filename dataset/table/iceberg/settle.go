@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -136,10 +137,7 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 	if err != nil {
 		return outcome{}, err
 	}
-	var added []string
-	for _, f := range c.change.Added {
-		added = append(added, f.Location)
-	}
+	added := lists.Of(c.change.Added, func(f table.NewFile) string { return f.Location })
 	ours := slices.ContainsFunc(added, named.has)
 	for location := range named {
 		ours = ours || strings.HasPrefix(path.Base(location), c.change.ID+"-")

@@ -107,13 +107,8 @@ func (r *recordReader) knownRanges(path string, size int64) []record.Range {
 }
 
 // uncut returns the files without knownRanges.
-func (r *recordReader) uncut(found []parquet.Found) (rest []parquet.Found) {
-	for _, f := range found {
-		if r.knownRanges(f.Path, f.Size) == nil {
-			rest = append(rest, f)
-		}
-	}
-	return rest
+func (r *recordReader) uncut(found []parquet.Found) []parquet.Found {
+	return lists.Filter(found, func(f parquet.Found) bool { return r.knownRanges(f.Path, f.Size) == nil })
 }
 
 // rangesOf returns the ranges of a file.

@@ -1,6 +1,7 @@
 package landing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/crc32"
@@ -94,8 +95,5 @@ func (x *examiner) reread(ctx context.Context, f *File, long bool, read func(con
 		read(content)
 		err = content.Close()
 	}
-	if stored.err != nil {
-		return stored.err
-	}
-	return err
+	return cmp.Or(stored.err, err)
 }

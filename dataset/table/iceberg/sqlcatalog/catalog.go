@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -163,9 +164,6 @@ func (c *Catalog) Tables(ctx context.Context, namespace []string) (found []strin
 // isView reports whether a row of iceberg_tables is no table. Rows from before the column iceberg_type are tables.
 func isView(r record) bool { return cmp.Or(r["iceberg_type"], "TABLE") != "TABLE" }
 
-func column(rows []record, name string) (values []string) {
-	for _, r := range rows {
-		values = append(values, r[name])
-	}
-	return values
+func column(rows []record, name string) []string {
+	return lists.Of(rows, func(r record) string { return r[name] })
 }
