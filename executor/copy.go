@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 )
@@ -63,10 +64,7 @@ func (e *Executor) copy(ctx context.Context, src model.MapSource) (err error) {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	var bytes int64
-	for _, s := range src.Segments {
-		bytes += s.DataBytes + s.IndexBytes
-	}
+	bytes := lists.Sum(src.Segments, func(s model.Segment) int64 { return s.DataBytes + s.IndexBytes })
 	dir, release, err := e.copyDir(src.Attempt, bytes)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/scheduler"
@@ -432,10 +433,7 @@ func (c *Core) countTasks(j *job) {
 }
 
 func (l *OutputsLost) apply(c *Core, j *job, now time.Time) error {
-	holders := make([][]model.Incarnation, len(l.Attempts))
-	for i, id := range l.Attempts {
-		holders[i] = c.sched.Holders(id)
-	}
+	holders := lists.Of(l.Attempts, c.sched.Holders)
 	if err := c.sched.Apply(now, scheduler.OutputsLost{Attempts: l.Attempts, Bad: l.Bad}); err != nil {
 		return err
 	}

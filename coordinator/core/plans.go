@@ -129,12 +129,7 @@ func (c *Core) decidePlans() {
 	if c.cfg.PlanMemory == 0 {
 		return
 	}
-	var plans []*job
-	for _, j := range c.active {
-		if j.planning {
-			plans = append(plans, j)
-		}
-	}
+	plans := lists.Filter(c.active, func(j *job) bool { return j.planning })
 	if len(plans) == 0 {
 		return
 	}

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/scheduler"
@@ -22,10 +23,7 @@ func (c *Core) giveWay(p scheduler.GiveWay) {
 	for _, id := range p.Attempts {
 		c.stopAttempt(id, why)
 	}
-	holders := make([][]model.Incarnation, len(p.Outputs))
-	for i, id := range p.Outputs {
-		holders[i] = c.sched.Holders(id)
-	}
+	holders := lists.Of(p.Outputs, c.sched.Holders)
 	c.appendLost(OutputsLost{Attempts: p.Outputs, Released: true, Why: why})
 	for i, id := range p.Outputs {
 		for _, on := range holders[i] {

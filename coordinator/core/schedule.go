@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -109,13 +110,8 @@ func (c *Core) activeSchedule(id model.JobID) (*schedule, error) {
 	return s, nil
 }
 
-func (c *Core) activeSchedules() (n int) {
-	for _, s := range c.schedules {
-		if !s.State.Terminal() {
-			n++
-		}
-	}
-	return n
+func (c *Core) activeSchedules() int {
+	return lists.Count(c.schedules, func(s *schedule) bool { return !s.State.Terminal() })
 }
 
 // submitSchedule handles the submission of a schedule.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/scheduler"
@@ -152,11 +153,7 @@ func (c *Core) largestScratchUser() (most *job, need scheduler.Programs) {
 
 // scratchBytes are the bytes of the job's map outputs, copies not counted.
 func (j *job) scratchBytes() int64 {
-	var n int64
-	for _, st := range j.Stages {
-		n += st.Scratch
-	}
-	return n
+	return lists.Sum(j.Stages, func(st *stage) int64 { return st.Scratch })
 }
 
 // fullDeadline is when watchScratch fails a job.

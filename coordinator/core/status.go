@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/scheduler"
 )
@@ -132,9 +133,5 @@ func (j *job) rowsGoal(n int) int64 {
 	default:
 		return j.rowsOfInput()
 	}
-	var rows int64
-	for _, r := range j.Stages[n].Ranges {
-		rows += r.Rows
-	}
-	return rows
+	return lists.Sum(j.Stages[n].Ranges, func(r model.ReduceRange) int64 { return r.Rows })
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -96,10 +97,7 @@ func slowReaderWait(x *executor, r readerSpeed) wait {
 }
 
 func describeWaits(waits []wait) string {
-	var parts []string
-	for _, w := range waits[:min(len(waits), maxNamedHolders)] {
-		parts = append(parts, w.String())
-	}
+	parts := lists.Of(waits[:min(len(waits), maxNamedHolders)], wait.String)
 	if more := len(waits) - len(parts); more > 0 {
 		parts = append(parts, fmt.Sprintf("the same for %d more executors", more))
 	}
@@ -109,13 +107,7 @@ func describeWaits(waits []wait) string {
 // showWaits updates the list of the holders that the readers of a job wait for. Those with the most readers are first.
 func (c *Core) showWaits(j *job) {
 	f := &j.fetches
-	var silent []*link
-	for _, l := range f.links {
-		if l.silent() {
-			silent = append(silent, l)
-		}
-	}
-	waits := waitsOf(silent)
+	waits := waitsOf(lists.Filter(f.links, (*link).silent))
 	for _, x := range c.executorList {
 		h := f.window.holders[x]
 		if h.slow > 0 && !slices.ContainsFunc(waits, func(w wait) bool { return w.holder == x.id }) {

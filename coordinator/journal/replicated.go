@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,9 +51,7 @@ func (t Timing) withDefaults(servers int) Timing {
 			t.Heartbeat = 100 * time.Millisecond
 		}
 	}
-	if t.Lease == 0 {
-		t.Lease = t.Heartbeat / 2
-	}
+	t.Lease = cmp.Or(t.Lease, t.Heartbeat/2)
 	return t
 }
 
@@ -109,9 +108,7 @@ func OpenReplicated(c ReplicatedConfig) (*Replicated, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.SnapshotBytes == 0 {
-		c.SnapshotBytes = defaultSnapshotBytes
-	}
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, defaultSnapshotBytes)
 	r := &Replicated{
 		c: c, store: store, snaps: snaps, fsm: newFSM(c.Machine, c.SnapshotBytes),
 		changed: make(chan struct{}), stop: make(chan struct{}),

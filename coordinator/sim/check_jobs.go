@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -163,9 +164,7 @@ func (c *checker) published(p *core.PublishMoved) {
 				}
 			}
 		}
-		if j.rank < rankPublishing {
-			j.rank = rankPublishing
-		}
+		j.rank = max(j.rank, rankPublishing)
 	}
 	if p.Step == commit.Undo && !p.Result.Committed && j.stopping == nil {
 		c.writeAgain(p.Job, j)
@@ -286,9 +285,7 @@ func (c *checker) over() bool {
 			return false
 		}
 	}
-	if c.calmedAt == 0 {
-		c.calmedAt = c.w.now
-	}
+	c.calmedAt = cmp.Or(c.calmedAt, c.w.now)
 	// An executor without a session is informed about the end of a job when it registers again.
 	if c.w.now-c.calmedAt < 45*time.Second {
 		return false

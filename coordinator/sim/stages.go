@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -52,10 +53,7 @@ func (w *World) newGraph(j *simJob) {
 			s.paths = w.rng.between(1, 6)
 		}
 	}
-	total := 0
-	for _, s := range j.stages {
-		total += s.splits
-	}
+	total := lists.Sum(j.stages, func(s simStage) int { return s.splits })
 	j.splits = nil
 	for range total {
 		j.splits = append(j.splits, w.newRows(len(j.splits)))

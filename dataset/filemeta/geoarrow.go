@@ -1,6 +1,7 @@
 package filemeta
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -34,9 +35,7 @@ func GeoNotes(kv metadata.KeyValueMetadata) (notes []string) {
 			continue
 		}
 		_, why := geoOfField(f)
-		if why == "" {
-			why = "the key geo of the input does not name it"
-		}
+		why = cmp.Or(why, "the key geo of the input does not name it")
 		notes = append(notes, fmt.Sprintf(
 			"column %q has geometries, but the files get no metadata of GeoParquet for it, as %s: only readers of GeoArrow recognize them",
 			f.Name, why))

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -107,11 +108,7 @@ func (r *attempt) encoding() string {
 
 // view returns the statement that makes the table visible to a query.
 func (t *table) view() string {
-	columns := make([]string, len(t.columns))
-	for i, c := range t.columns {
-		columns[i] = duckdb.Name(c)
-	}
-	names := strings.Join(columns, ", ")
+	names := strings.Join(lists.Of(t.columns, duckdb.Name), ", ")
 	var scans []string
 	if len(t.files) > 0 {
 		scans = append(scans,

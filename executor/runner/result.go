@@ -12,6 +12,7 @@ import (
 
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/duckdb"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
@@ -294,10 +295,7 @@ func (s *result) closeRead() error {
 func (s *result) Close() error {
 	s.stop()
 	<-s.ended
-	var errs []error
-	for _, p := range s.parts {
-		errs = append(errs, p.Close())
-	}
+	errs := lists.Of(s.parts, (*resultPart).Close)
 	s.parts = nil
 	return errors.Join(errs...)
 }

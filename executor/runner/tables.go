@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
@@ -91,12 +92,7 @@ func (r *attempt) rangeTable(ctx context.Context, set *tableSet, from *model.Rea
 	if err != nil {
 		return table{}, err
 	}
-	var sources []model.MapSource
-	for _, s := range r.Sources {
-		if s.Attempt.Task.Stage == from.Stage {
-			sources = append(sources, s)
-		}
-	}
+	sources := lists.Filter(r.Sources, func(s model.MapSource) bool { return s.Attempt.Task.Stage == from.Stage })
 	// All partitions become one file. Its row groups, not files, are what DuckDB reads at the same time.
 	all := *r.Spec.Range
 	all.Joined = true

@@ -114,9 +114,6 @@ func similarNeighbours(files []File, row []int, growth int64) []int {
 	return after
 }
 
-func sizeOf(files []File, some []int) (bytes int64) {
-	for _, i := range some {
-		bytes += files[i].Size
-	}
-	return bytes
+func sizeOf(files []File, some []int) int64 {
+	return lists.Sum(some, func(i int) int64 { return files[i].Size })
 }

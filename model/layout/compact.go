@@ -266,10 +266,7 @@ func FilesFor(bytes, target int64) int { return int((bytes + target - 1) / max(t
 // unhealthy reports whether a file has so many small row groups that readers spend most of their time on opening row
 // groups.
 func unhealthy(f File, rowGroup int64) bool {
-	var bytes int64
-	for _, g := range f.RowGroups {
-		bytes += g.Bytes
-	}
+	bytes := lists.Sum(f.RowGroups, func(g RowGroup) int64 { return g.Bytes })
 	n := int64(len(f.RowGroups))
 	return n > 2 && float64(bytes)/float64(n) < smallRowGroup*float64(rowGroup)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -113,10 +114,7 @@ func ReduceTaskBytes(total, targetFile int64, threads int) int64 {
 
 // TaskBytes is ReduceTaskBytes of the input.
 func (p ReduceInput) TaskBytes() int64 {
-	var total int64
-	for _, b := range p.Buckets {
-		total += b.Bytes
-	}
+	total := lists.Sum(p.Buckets, func(b model.BucketSize) int64 { return b.Bytes })
 	if p.MaxTaskBytes > 0 && p.MaxTaskBytes < minReduceTaskBytes {
 		return p.MaxTaskBytes // tests divide small data
 	}
@@ -257,12 +255,7 @@ func tile(ranges []model.ReduceRange, hot []model.ValueSize, numBuckets uint32) 
 
 // hotTasks returns the values that are larger than a task, ascending by key.
 func hotTasks(values []model.ValueSize, taskBytes int64) []model.ValueSize {
-	var hot []model.ValueSize
-	for _, v := range values {
-		if v.Bytes > taskBytes {
-			hot = append(hot, v)
-		}
-	}
+	hot := lists.Filter(values, func(v model.ValueSize) bool { return v.Bytes > taskBytes })
 	if len(hot) > maxHotTasks {
 		slices.SortFunc(hot, func(a, b model.ValueSize) int {
 			return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), a.Key.Compare(b.Key))

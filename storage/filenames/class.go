@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -154,12 +155,7 @@ func Classify(rel string) Class {
 func Notes(paths []string) []string {
 	var notes []string
 	for _, c := range []Class{Unfinished, Backup, System} {
-		var files []string
-		for _, p := range paths {
-			if Of(p[strings.LastIndexByte(p, '/')+1:], false) == c {
-				files = append(files, p)
-			}
-		}
+		files := lists.Filter(paths, func(p string) bool { return Of(p[strings.LastIndexByte(p, '/')+1:], false) == c })
 		switch {
 		case len(files) == 1:
 			notes = append(notes, files[0]+" is left out: by its name, it "+c.reason()+"; to read it, name it as the only input")

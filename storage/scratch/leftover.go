@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -94,11 +95,7 @@ func (s *Space) Leave(dirs ...string) error {
 	}
 	s.runs, s.adopted = slices.DeleteFunc(s.runs, given), slices.DeleteFunc(s.adopted, given)
 	s.mu.Unlock()
-	var errs []error
-	for _, r := range left {
-		errs = append(errs, r.lock.Close())
-	}
-	return errors.Join(errs...)
+	return errors.Join(lists.Of(left, func(r *run) error { return r.lock.Close() })...)
 }
 
 // dead locks and returns the run directories below a temporary directory whose processes are dead and that wanted

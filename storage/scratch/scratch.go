@@ -16,6 +16,7 @@
 package scratch
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -31,6 +32,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -105,9 +107,7 @@ type file struct {
 
 // Open creates a run directory below each of the temporary directories.
 func Open(c Config) (*Space, error) {
-	if c.Keep == 0 {
-		c.Keep = DefaultKeep
-	}
+	c.Keep = cmp.Or(c.Keep, DefaultKeep)
 	if c.Usage == nil {
 		c.Usage = usage
 	}
@@ -174,10 +174,7 @@ func (s *Space) Close() error {
 	all := append(s.runs, s.adopted...)
 	s.runs, s.adopted = nil, nil
 	s.mu.Unlock()
-	var errs []error
-	for _, r := range all {
-		errs = append(errs, r.remove(s.c.FS))
-	}
+	errs := lists.Of(all, func(r *run) error { return r.remove(s.c.FS) })
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("removing the scratch directories: %w", err)
 	}
@@ -188,11 +185,7 @@ func (s *Space) Close() error {
 func (s *Space) Dirs() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var out []string
-	for _, r := range s.runs {
-		out = append(out, r.dir)
-	}
-	return out
+	return lists.Of(s.runs, func(r *run) string { return r.dir })
 }
 
 // Touch records that this process is alive. After its death, other processes compute the age of its directories from

@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Folding returns the file system of the operating system as one that does not distinguish names with the same result
@@ -54,9 +56,5 @@ func (f folding) SyncDir(name string) error                  { return f.FS.SyncD
 func (f folding) OpenBarrier(dir string) (Barrier, error)    { return f.FS.OpenBarrier(f.stored(dir)) }
 
 func (f folding) CopyAccess(to, from string, above ...string) error {
-	var dirs []string
-	for _, dir := range above {
-		dirs = append(dirs, f.stored(dir))
-	}
-	return f.FS.CopyAccess(f.stored(to), f.stored(from), dirs...)
+	return f.FS.CopyAccess(f.stored(to), f.stored(from), lists.Of(above, f.stored)...)
 }

@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -71,9 +72,7 @@ func placeDirectories(job *compiled.Job, found []parquet.Found, outDir string) (
 			found[i].RelPath = left + "/" + found[i].RelPath
 		case !slices.Contains(p.Unused, left):
 			p.Unused = append(p.Unused, left)
-			if p.UnusedParent == "" {
-				p.UnusedParent = roots[i]
-			}
+			p.UnusedParent = cmp.Or(p.UnusedParent, roots[i])
 		}
 	}
 	return p, nil
