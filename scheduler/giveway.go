@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/planted"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -64,9 +65,7 @@ func (s *Scheduler) noteFull(now time.Time, st *stage, x *executor) {
 		h.last = now
 		return
 	}
-	if !slices.Contains(h.fullOn, x) {
-		h.fullOn = append(h.fullOn, x)
-	}
+	h.fullOn = lists.AppendNew(h.fullOn, x)
 	if now.Sub(h.last) >= time.Second {
 		h.rounds++
 		h.last = now

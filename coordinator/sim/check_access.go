@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -33,9 +34,7 @@ func (c *checker) unreached(f *core.AttemptFailure) {
 	task, on := f.Attempt.Task, c.attempts[f.Attempt].on.Executor
 	k := &c.compared
 	k.last[task.Job] = f
-	if !slices.Contains(k.failedOn[task], on) {
-		k.failedOn[task] = append(k.failedOn[task], on)
-	}
+	k.failedOn[task] = lists.AppendNew(k.failedOn[task], on)
 	if !f.Unreached.Outage {
 		return
 	}

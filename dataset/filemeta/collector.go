@@ -94,9 +94,7 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 		}
 	}
 	for _, key := range d.copied {
-		if !slices.Contains(c.copied, key) {
-			c.copied = append(c.copied, key)
-		}
+		c.copied = lists.AppendNew(c.copied, key)
 	}
 	if i, known := slices.BinarySearch(c.partitions, d.partitions); d.partitions != "" && !known {
 		c.partitions = slices.Insert(c.partitions, i, d.partitions)

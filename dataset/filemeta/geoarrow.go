@@ -9,6 +9,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/metadata"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // GeoArrow describes geometries in the extension type of a column. Readers of Parquet files, such as geopandas, find
@@ -50,9 +52,7 @@ func (d *described) deriveGeo() {
 		return
 	}
 	d.pairs[keyGeo], d.extent = separateExtents(geo)
-	if !slices.Contains(d.copied, keyGeo) {
-		d.copied = append(d.copied, keyGeo)
-	}
+	d.copied = lists.AppendNew(d.copied, keyGeo)
 }
 
 // geoArrowFields returns the columns of an encoded Arrow schema that have a type of GeoArrow.

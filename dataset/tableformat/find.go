@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -54,9 +55,7 @@ func (f *finder) again() *finder {
 }
 
 func (f *finder) add(t Table) {
-	if !slices.Contains(f.found, t) {
-		f.found = append(f.found, t)
-	}
+	f.found = lists.AppendNew(f.found, t)
 }
 
 // around examines directories and all directories above them, and adds the tables to those that were found before.

@@ -199,9 +199,7 @@ func (f *File) Pin(rg int, leaves []int) (bytes int64, release func()) {
 		return 0, func() {}
 	}
 	if leaves == nil {
-		for leaf := range f.leafCount + len(f.replaced) {
-			leaves = append(leaves, leaf)
-		}
+		leaves = lists.Indexes(f.leafCount + len(f.replaced))
 	}
 	var sources []int
 	for _, leaf := range leaves {

@@ -50,6 +50,23 @@ func Without[A comparable](in, others []A) []A {
 	return Filter(in, func(v A) bool { return !isOther[v] })
 }
 
+// AppendNew appends an item to a list, unless the list contains it.
+func AppendNew[A comparable](in []A, v A) []A {
+	if slices.Contains(in, v) {
+		return in
+	}
+	return append(in, v)
+}
+
+// Indexes returns the numbers from 0 to n-1.
+func Indexes(n int) []int {
+	all := make([]int, n)
+	for i := range all {
+		all[i] = i
+	}
+	return all
+}
+
 // Sum adds up a number for each item of a list.
 func Sum[A any, N int | int64](in []A, of func(A) N) (sum N) {
 	for _, v := range in {

@@ -14,3 +14,13 @@ func TestWithoutKeepsTheOrderAndItsArgument(t *testing.T) {
 		t.Errorf("got %#v, want nil", got)
 	}
 }
+
+func TestAppendNewAddsAnItemOnce(t *testing.T) {
+	var got []int
+	for _, v := range []int{2, 0, 2, 1, 0} {
+		got = AppendNew(got, v)
+	}
+	if want := []int{2, 0, 1}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -50,7 +50,7 @@ func CompactBusyPartition(dir string, files []File, deleteFiles int, target int6
 			small = append(small, i)
 		}
 	}
-	return compactBusy(dir, indexes(len(files)), files, [][]int{small}, faulty, deleteFiles, target)
+	return compactBusy(dir, lists.Indexes(len(files)), files, [][]int{small}, faulty, deleteFiles, target)
 }
 
 // compactBusy chooses neighbours in one of the rows of small files, and the faulty files.

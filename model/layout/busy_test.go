@@ -61,7 +61,7 @@ func TestABusyDirectoryMergesOnlyNeighbours(t *testing.T) {
 	}
 	files[20].Size = 100 * mib
 	got := CompactBusy(files, model.PartitionDirectory, 100*mib)
-	if want := indexes(61)[21:]; len(got) != 1 || !slices.Equal(got[0].Chosen, want) {
+	if want := lists.Indexes(61)[21:]; len(got) != 1 || !slices.Equal(got[0].Chosen, want) {
 		t.Errorf("got %+v, want the files after the large one", got)
 	}
 	if got := CompactBusy(files[:50], model.PartitionDirectory, 100*mib); got[0].Rewrite != 0 {

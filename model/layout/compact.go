@@ -92,7 +92,7 @@ func eachBucket(files []File, kind model.PartitionerKind, decide func(dir string
 // ManyDeletes or AmbiguousPath, and needs no row groups. The rows of a table have no order, so it does not choose the
 // files in between.
 func CompactPartition(dir string, files []File, target int64) Compaction {
-	return compactBucket(dir, indexes(len(files)), files, target, 0, false)
+	return compactBucket(dir, lists.Indexes(len(files)), files, target, 0, false)
 }
 
 // joinBuckets returns what happens to a directory with several buckets.
@@ -209,7 +209,7 @@ func inOrder(files []File, in []int) []int {
 	keys := make(map[int][]byte, len(in))
 	for _, i := range in {
 		if len(files[i].RowGroups) > 0 {
-			keys[i] = files[i].sortMin(indexes(len(files[i].RowGroups)))
+			keys[i] = files[i].sortMin(lists.Indexes(len(files[i].RowGroups)))
 		}
 	}
 	sorted := !slices.ContainsFunc(in, func(i int) bool { return keys[i] == nil })
@@ -249,15 +249,6 @@ func orderWithinJobs(files []File, in []int) {
 			in[at] = named[k]
 		}
 	}
-}
-
-// indexes returns the numbers from 0 to n-1.
-func indexes(n int) []int {
-	all := make([]int, n)
-	for i := range all {
-		all[i] = i
-	}
-	return all
 }
 
 // FilesFor returns about how many files of the target size hold the given number of bytes.

@@ -26,7 +26,7 @@ func CompactQuiet(files []File, kind model.PartitionerKind, target, rowGroup int
 
 // CompactQuietPartition is CompactPartition with the rule of CompactQuiet.
 func CompactQuietPartition(dir string, files []File, target int64) Compaction {
-	return compactQuiet(dir, indexes(len(files)), files, target, 0, false)
+	return compactQuiet(dir, lists.Indexes(len(files)), files, target, 0, false)
 }
 
 func compactQuiet(dir string, in []int, files []File, target, rowGroup int64, keepsOrder bool) Compaction {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -17,12 +18,12 @@ func TestAQuietPartitionIsNotRewrittenForOneRow(t *testing.T) {
 		{[]int64{40 * mib, row}, nil, nil},
 		{[]int64{40 * mib, 4 * mib, row}, nil, nil},
 		{[]int64{40 * mib, row, row}, []int{1, 2}, []int{1, 2}},
-		{[]int64{40 * mib, 4 * mib, mib}, indexes(3), indexes(3)},
+		{[]int64{40 * mib, 4 * mib, mib}, lists.Indexes(3), lists.Indexes(3)},
 		{[]int64{row, 40 * mib, row}, nil, []int{0, 2}},
 		{[]int64{row, target, target, row}, nil, []int{0, 3}},
-		{[]int64{20 * row, row}, indexes(2), indexes(2)},
-		{[]int64{3 * target, row}, indexes(2), indexes(2)},
-		{append([]int64{40 * mib}, slices.Repeat([]int64{row}, 49)...), indexes(50), indexes(50)},
+		{[]int64{20 * row, row}, lists.Indexes(2), lists.Indexes(2)},
+		{[]int64{3 * target, row}, lists.Indexes(2), lists.Indexes(2)},
+		{append([]int64{40 * mib}, slices.Repeat([]int64{row}, 49)...), lists.Indexes(50), lists.Indexes(50)},
 	} {
 		var files []File
 		for i, size := range c.sizes {

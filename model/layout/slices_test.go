@@ -56,7 +56,7 @@ func TestFilesOfOneJobAreMergedInTheOrderOfTheirNames(t *testing.T) {
 	const uuid = "-01234567-0123-0123-0123-0123456789ab.c000.parquet"
 	all := []File{{RelPath: "z.parquet", ModTime: 1}, {RelPath: "part-00000" + uuid, ModTime: 3},
 		{RelPath: "part-00001" + uuid, ModTime: 2}, {RelPath: "a.parquet", ModTime: 4}}
-	if got := inOrder(all, indexes(4)); !slices.IsSorted(got) {
+	if got := inOrder(all, lists.Indexes(4)); !slices.IsSorted(got) {
 		t.Errorf("got the order %v", got)
 	}
 }

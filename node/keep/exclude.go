@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -177,9 +178,7 @@ func (e *examination) patternFor(rel string) (pattern string) {
 		default:
 			continue
 		}
-		if !slices.Contains(e.exclusions, x.text) {
-			e.exclusions = append(e.exclusions, x.text)
-		}
+		e.exclusions = lists.AppendNew(e.exclusions, x.text)
 	}
 	return pattern
 }

@@ -252,7 +252,7 @@ func (ch *chooser) prove(c *choice) error {
 		r.how = divided
 		r.keyParts = []int{noKey}
 		if c.key != nil {
-			r.keyParts = indexes(len(c.key))
+			r.keyParts = lists.Indexes(len(c.key))
 			for part, column := range c.by[name] {
 				r.columns[column].tags = append(r.columns[column].tags, tag{part: part})
 			}

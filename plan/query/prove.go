@@ -315,7 +315,7 @@ func (p *prover) aggregate(o *operator, in []rows) (rows, error) {
 	} else if r.how != whole {
 		sets := o.aggregate.GroupingSets
 		if len(sets) == 0 {
-			sets = [][]int{indexes(len(groups))}
+			sets = [][]int{lists.Indexes(len(groups))}
 		}
 		for _, set := range sets {
 			if len(set) == 0 {
@@ -558,14 +558,6 @@ func pick[T any](items []T, indexes []int) []T {
 	return out
 }
 
-func indexes(n int) []int {
-	list := make([]int, n)
-	for i := range list {
-		list[i] = i
-	}
-	return list
-}
-
 // functionNames returns the names of aggregates for a message.
 func functionNames(list []expression) string {
 	var out []string
@@ -574,9 +566,7 @@ func functionNames(list []expression) string {
 		if name == "count_star" {
 			name = "count(*)"
 		}
-		if !slices.Contains(out, name) {
-			out = append(out, name)
-		}
+		out = lists.AppendNew(out, name)
 	}
 	if len(out) == 0 {
 		return "a total"

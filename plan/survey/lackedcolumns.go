@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
@@ -39,9 +40,7 @@ func (l Lacked) add(file string, field schema.Node) {
 	}
 	c := l[name]
 	c.Files[file] = true
-	if !slices.Contains(c.Fields, field.Path()) {
-		c.Fields = append(c.Fields, field.Path())
-	}
+	c.Fields = lists.AppendNew(c.Fields, field.Path())
 }
 
 func (l Lacked) notes() model.Notes {

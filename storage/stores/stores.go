@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -67,9 +67,7 @@ func New(opt Options) *Set {
 func (s *Set) Accept(source grant.Source) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !slices.Contains(s.sources, source) {
-		s.sources = append(s.sources, source)
-	}
+	s.sources = lists.AppendNew(s.sources, source)
 }
 
 // grantFor returns the grant that applies to a URL, or nil.

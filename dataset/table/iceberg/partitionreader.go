@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/formats/avro"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // partitionReader decodes the partitions of the entries of one manifest.
@@ -56,9 +57,7 @@ func (s *spec) positionsIn(stored []avro.Field) []int {
 	}
 	sameName := func(a avro.Field, b table.PartitionField) bool { return avroName(a.Name) == avroName(b.Name) }
 	if slices.Contains(at, -1) && slices.EqualFunc(stored, s.Fields, sameName) {
-		for i := range at {
-			at[i] = i
-		}
+		return lists.Indexes(len(at))
 	}
 	return at
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
@@ -107,9 +108,7 @@ func (r *recordReader) usedFields(sources []record.Source) ([]string, error) {
 	}
 	for _, src := range sources {
 		for _, name := range hive.Names(src.Name) {
-			if !slices.Contains(used, name) {
-				used = append(used, name)
-			}
+			used = lists.AppendNew(used, name)
 		}
 	}
 	return used, nil

@@ -70,9 +70,7 @@ func (r *recordReader) withKnownFields(sc *schema.Schema, rec *Records, found []
 		[]string{r.Job.FileNameColumn})
 	for _, f := range found {
 		for _, name := range hive.Names(f.RelPath) {
-			if !slices.Contains(notInFiles, name) {
-				notInFiles = append(notInFiles, name)
-			}
+			notInFiles = lists.AppendNew(notInFiles, name)
 		}
 	}
 	for _, name := range r.Job.PartitionBy { // a file that lacks the column is refused

@@ -433,10 +433,7 @@ func (b *builder) resultFor(st *model.Stage, s *step, tables []query.Table, colu
 
 // sortReads orders the stages that a program reads by their numbers.
 func sortReads(st *model.Stage) {
-	order := make([]int, len(st.Needs))
-	for i := range order {
-		order[i] = i
-	}
+	order := lists.Indexes(len(st.Needs))
 	slices.SortFunc(order, func(a, b int) int { return st.Needs[a] - st.Needs[b] })
 	st.Program.Reads = lists.Of(order, func(i int) model.ProgramTable { return st.Program.Reads[i] })
 	slices.Sort(st.Needs)

@@ -31,6 +31,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/duckdb"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input"
@@ -368,9 +369,7 @@ func (c *Config) wholeBytes(s *step) (whole, wholeToDivide int64) {
 
 // note adds a note, unless the job has it.
 func (j *Queries) note(n model.Note) {
-	if !slices.Contains(j.Notes, n) {
-		j.Notes = append(j.Notes, n)
-	}
+	j.Notes = lists.AppendNew(j.Notes, n)
 }
 
 // stagePrefix names a stage in an error, unless the job has only one.

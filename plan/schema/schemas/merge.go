@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
@@ -196,9 +197,7 @@ func merge(parts []unify.Input) (m unify.Merged, at int, err error) {
 			return m, i, err
 		}
 		for _, c := range m.Spellings {
-			if !slices.Contains(spellings, c) {
-				spellings = append(spellings, c)
-			}
+			spellings = lists.AppendNew(spellings, c)
 		}
 	}
 	m.Spellings = spellings

@@ -1,7 +1,6 @@
 package totable
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -95,7 +94,5 @@ func (g *groups) add(key, column string) {
 	if g.columns[key] == nil {
 		g.keys = append(g.keys, key)
 	}
-	if !slices.Contains(g.columns[key], column) {
-		g.columns[key] = append(g.columns[key], column)
-	}
+	g.columns[key] = lists.AppendNew(g.columns[key], column)
 }
