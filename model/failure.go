@@ -127,3 +127,10 @@ func AsFailure(err error, otherwise Reason) *Failure {
 	}
 	return &Failure{Reason: otherwise, Message: message, cause: err}
 }
+
+// IsDamage reports whether an error is due to the content of a file. Another attempt does not help then, but a job can
+// leave the file out.
+func IsDamage(err error) bool {
+	f, ok := errors.AsType[*Failure](err)
+	return ok && f.Reason == ReasonInput
+}

@@ -151,9 +151,12 @@ func (s *JobStatus) AddNotes(notes ...Note) {
 func (s *JobStatus) AddNote(note string) { s.AddNotes(olderNote(note)) }
 
 // NameSome lists the first names, and the number of the others, for a note or an error.
-func NameSome(names []string) string {
-	if more := len(names) - maxNotedNames; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNotedNames], ", "), more)
+func NameSome(names []string) string { return NameFirst(maxNotedNames, names) }
+
+// NameFirst is NameSome for at most n names.
+func NameFirst(n int, names []string) string {
+	if more := len(names) - n; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:n], ", "), more)
 	}
 	return strings.Join(names, ", ")
 }

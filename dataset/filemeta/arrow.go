@@ -104,7 +104,7 @@ func separateCopies(value string, outside pairs) (rest string, keys []string) {
 	if len(keys) == 0 {
 		return value, nil
 	}
-	own := without(md, func(key string) bool { return slices.Contains(keys, key) })
+	own := WithoutKeys(md, func(key string) bool { return slices.Contains(keys, key) })
 	return encodeArrow(arrow.NewSchema(a.schema.Fields(), &own)), keys
 }
 

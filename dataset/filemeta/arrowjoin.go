@@ -153,7 +153,7 @@ func (j *arrowJoin) field(inferred arrow.Field, stated []arrow.Field) arrow.Fiel
 	}
 	out.Metadata = withoutLabel(commonMetadata(stated))
 	if out.Type.ID() != arrow.DICTIONARY {
-		out.Metadata = without(out.Metadata, func(key string) bool { return strings.HasPrefix(key, polarsKeys) })
+		out.Metadata = WithoutKeys(out.Metadata, func(key string) bool { return strings.HasPrefix(key, polarsKeys) })
 	}
 	if types[0] != nil && arrow.TypeEqual(out.Type, types[0]) &&
 		!slices.ContainsFunc(stated, func(f arrow.Field) bool { return !sameLabels(labelOf(f), labelOf(stated[0])) }) {
@@ -171,7 +171,7 @@ func sameLabels(a, b label) bool {
 }
 
 func withoutLabel(md arrow.Metadata) arrow.Metadata {
-	return without(md, func(key string) bool { return strings.HasPrefix(key, labelKeys) })
+	return WithoutKeys(md, func(key string) bool { return strings.HasPrefix(key, labelKeys) })
 }
 
 // addLabel adds the keys of an extension type that arrow-go does not support to the metadata of a field with its
@@ -202,7 +202,8 @@ func categories(f arrow.Field) string {
 	return b.String()
 }
 
-func without(md arrow.Metadata, drop func(key string) bool) arrow.Metadata {
+// WithoutKeys returns the metadata without the keys that drop selects.
+func WithoutKeys(md arrow.Metadata, drop func(key string) bool) arrow.Metadata {
 	var keys, values []string
 	for i, key := range md.Keys() {
 		if !drop(key) {

@@ -57,7 +57,7 @@ func arrowWithFewerRows(value string) string {
 		return value
 	}
 	old := a.schema.Metadata()
-	md := without(old, isOwnFile)
+	md := WithoutKeys(old, isOwnFile)
 	values := slices.Clone(md.Values())
 	for i, key := range md.Keys() {
 		if key != keyArrow {

@@ -292,12 +292,7 @@ func enumValues(f arrow.Field) (values []string, ok bool) {
 // maxValues is the number of an enum's values that a message lists.
 const maxValues = 5
 
-func some(values []string) string {
-	if more := len(values) - maxValues; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(values[:maxValues], ", "), more)
-	}
-	return strings.Join(values, ", ")
-}
+func some(values []string) string { return model.NameFirst(maxValues, values) }
 
 // fitGeo refuses geometries with another reference system than those of the data set.
 func fitGeo(want *schema.Schema, from, job []*source) error {

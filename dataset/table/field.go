@@ -1,6 +1,11 @@
 package table
 
-import "github.com/sluice-engine/sluice/model"
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/model"
+)
 
 // Kind is a type without its parameters. The names are those of Iceberg, which lacks Byte and Short.
 type Kind string
@@ -84,6 +89,14 @@ func Find(fields []Field, id int) (f *Field, path []string) {
 		}
 	}
 	return nil, nil
+}
+
+// FieldNamed returns the field with a name in any case, or nil.
+func FieldNamed(fields []Field, name string) *Field {
+	if i := slices.IndexFunc(fields, func(f Field) bool { return strings.EqualFold(f.Name, name) }); i >= 0 {
+		return &fields[i]
+	}
+	return nil
 }
 
 // Leaves returns the fields that contain no others, in the order of the leaves of a Parquet file. A variant occurs

@@ -120,8 +120,8 @@ func parent(dir string) (above string, ok bool) {
 	return "/" + strings.TrimPrefix(dir[:max(strings.LastIndexByte(dir, '/'), 0)], "/"), true
 }
 
-// within reports whether a path is a directory or located below it.
-func within(dir, path string) bool {
+// Within reports whether a path is a directory or located below it.
+func Within(dir, path string) bool {
 	dir = strings.TrimSuffix(dir, "/")
 	return path == dir || strings.HasPrefix(path, dir+"/")
 }

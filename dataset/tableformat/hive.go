@@ -167,7 +167,7 @@ func transactionalDir(path string, tables []Table) string {
 		at += len(name)
 	}
 	// Files from the time before the table became transactional are located next to the directories of transactions.
-	if slices.ContainsFunc(tables, func(t Table) bool { return within(t.Dir, path) }) {
+	if slices.ContainsFunc(tables, func(t Table) bool { return Within(t.Dir, path) }) {
 		return path[:strings.LastIndexByte(path, '/')]
 	}
 	return ""

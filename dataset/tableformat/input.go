@@ -175,9 +175,9 @@ func (in Input) of(t Table) string {
 		switch {
 		case strings.TrimSuffix(p, "/") == t.Dir:
 			return p + " is"
-		case within(t.Dir, p), within(t.Dir, Resolve(p)):
+		case Within(t.Dir, p), Within(t.Dir, Resolve(p)):
 			return p + " is located in"
-		case within(p, t.Dir):
+		case Within(p, t.Dir):
 			return p + " contains"
 		}
 	}
@@ -193,7 +193,7 @@ func (f *finder) of(found []parquet.Found) error {
 	}
 	for _, dir := range hidden {
 		t, ok := shownBy(dir + "/")
-		if ok && slices.ContainsFunc(found, func(file parquet.Found) bool { return within(t.Dir, file.Path) }) {
+		if ok && slices.ContainsFunc(found, func(file parquet.Found) bool { return Within(t.Dir, file.Path) }) {
 			f.add(t)
 		}
 	}
@@ -204,7 +204,7 @@ func (f *finder) of(found []parquet.Found) error {
 			f.add(t)
 		}
 		dir := file.Path[:strings.LastIndexByte(file.Path, '/')]
-		if dir != last && !slices.ContainsFunc(listed, func(l string) bool { return within(l, dir) }) {
+		if dir != last && !slices.ContainsFunc(listed, func(l string) bool { return Within(l, dir) }) {
 			ask = append(ask, dir)
 		}
 		last = dir

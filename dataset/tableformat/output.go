@@ -133,7 +133,7 @@ func belongs(t Table, dirs []string) string {
 // recognized only by names in the directories of their partitions: then the output can be the table itself.
 func (o Output) CheckBelow(tables []Table) error {
 	for _, t := range tables {
-		if within(t.Dir, o.Dir) {
+		if Within(t.Dir, o.Dir) {
 			return o.refuse(t, []string{o.Dir})
 		}
 		rel, inside := strings.CutPrefix(t.Dir, strings.TrimSuffix(o.Dir, "/")+"/")

@@ -76,7 +76,7 @@ func (in Input) listed(ctx context.Context, fsys vfs.FS, sinks []Table,
 	for i, s := range sinks {
 		for _, rel := range slices.Sorted(maps.Keys(current[i])) {
 			file := join(s.Dir, rel)
-			if seen[i][rel] || !slices.ContainsFunc(in.Paths, func(p string) bool { return within(p, file) }) {
+			if seen[i][rel] || !slices.ContainsFunc(in.Paths, func(p string) bool { return Within(p, file) }) {
 				continue
 			}
 			if _, err := fsys.Stat(file); err != nil { // files of 0 bytes exist, but the listing does not contain them
@@ -96,7 +96,7 @@ func (in Input) listed(ctx context.Context, fsys vfs.FS, sinks []Table,
 
 // relative returns the path of a file relative to a directory. The file's path may contain symbolic links.
 func relative(dir, file string) (string, bool) {
-	if !within(dir, file) && !storage.IsURL(file) {
+	if !Within(dir, file) && !storage.IsURL(file) {
 		file = Resolve(file)
 	}
 	rel, ok := strings.CutPrefix(file, strings.TrimSuffix(dir, "/")+"/")
@@ -246,7 +246,7 @@ func (r sinkReader) below(paths []string) (map[string]bool, error) {
 		root = "/" + u.Key
 	}
 	outside := func(root string) int {
-		return slices.IndexFunc(paths, func(p string) bool { return !within(root, p) })
+		return slices.IndexFunc(paths, func(p string) bool { return !Within(root, p) })
 	}
 	if outside(root) >= 0 {
 		var err error

@@ -5,6 +5,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 )
 
 // Arrow files and text get the types and the conversions of Parquet files: the functions of this file apply the same
@@ -52,5 +53,5 @@ func Convert(from, to *schema.Column) (arrowlane.Conversion, bool) {
 		return arrowlane.Conversion{Convert: c.convert, Fits: c.fits}, true
 	}
 	text := printer(from)
-	return arrowlane.Conversion{Convert: text}, text != nil && isString(to.SchemaNode())
+	return arrowlane.Conversion{Convert: text}, text != nil && declared.IsText(to.SchemaNode())
 }

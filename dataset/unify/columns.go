@@ -39,7 +39,7 @@ func Select(sc *schema.Schema, names []string) (*schema.Schema, error) {
 			_, err := pq.Field(sc, name) // it explains both cases
 			return nil, err
 		}
-		n, err := copyNode(sc.Root().Field(i), sc.Root().Field(i).RepetitionType())
+		n, err := Copy(sc.Root().Field(i), sc.Root().Field(i).RepetitionType())
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func Replace(sc *schema.Schema, name string, with schema.Node) (*schema.Schema, 
 func Add(sc *schema.Schema, more schema.FieldList) (*schema.Schema, error) {
 	var fields schema.FieldList
 	for i := range sc.Root().NumFields() {
-		n, err := copyNode(sc.Root().Field(i), sc.Root().Field(i).RepetitionType())
+		n, err := Copy(sc.Root().Field(i), sc.Root().Field(i).RepetitionType())
 		if err != nil {
 			return nil, err
 		}
@@ -127,7 +127,9 @@ func newSchema(like *schema.Schema, fields schema.FieldList) (*schema.Schema, er
 }
 
 // Copy copies a column with another repetition. A column can be part of one schema only.
-func Copy(n schema.Node, rep parquet.Repetition) (schema.Node, error) { return copyNode(n, rep) }
+func Copy(n schema.Node, rep parquet.Repetition) (schema.Node, error) {
+	return copyAs(n, n.Name(), rep)
+}
 
 // Rename copies a column with another name.
 func Rename(n schema.Node, name string) (schema.Node, error) {
@@ -176,7 +178,7 @@ func replaceNodes(n schema.Node, nodes map[schema.Node]schema.Node) (schema.Node
 	}
 	g, ok := n.(*schema.GroupNode)
 	if !ok {
-		return copyNode(n, n.RepetitionType())
+		return Copy(n, n.RepetitionType())
 	}
 	fields := make(schema.FieldList, g.NumFields())
 	for i := range fields {
@@ -186,10 +188,6 @@ func replaceNodes(n schema.Node, nodes map[schema.Node]schema.Node) (schema.Node
 		}
 	}
 	return copyGroup(g, g.Name(), g.RepetitionType(), fields)
-}
-
-func copyNode(n schema.Node, rep parquet.Repetition) (schema.Node, error) {
-	return copyAs(n, n.Name(), rep)
 }
 
 func copyAs(n schema.Node, name string, rep parquet.Repetition) (schema.Node, error) {
@@ -203,7 +201,7 @@ func copyAs(n schema.Node, name string, rep parquet.Repetition) (schema.Node, er
 	fields := make(schema.FieldList, g.NumFields())
 	for i := range fields {
 		var err error
-		if fields[i], err = copyNode(g.Field(i), g.Field(i).RepetitionType()); err != nil {
+		if fields[i], err = Copy(g.Field(i), g.Field(i).RepetitionType()); err != nil {
 			return nil, err
 		}
 	}

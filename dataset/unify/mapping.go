@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats/declared"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -228,7 +229,7 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			continue
 		}
 		if group { // the file's column must be a leaf without values, otherwise the schemas would not have been merged
-			if isString(twin) && isObject(g) {
+			if declared.IsText(twin) && isObject(g) {
 				m.empty(g, m.ordinals[twin], next, true)
 			} else {
 				first := len(m.out)

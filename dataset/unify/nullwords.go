@@ -2,6 +2,7 @@ package unify
 
 import (
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 )
 
@@ -13,7 +14,7 @@ func (m *Mapping) NullWords() { m.nullIf(textinfer.MeansNull) }
 func (m *Mapping) nullIf(isNull func(text string) bool) {
 	for i := range m.leaves {
 		l := &m.leaves[i]
-		if l.from == nil || l.nulls || !isString(l.from.SchemaNode()) {
+		if l.from == nil || l.nulls || !declared.IsText(l.from.SchemaNode()) {
 			continue
 		}
 		flat := l.from.MaxDefinitionLevel() == 1 && l.from.MaxRepetitionLevel() == 0

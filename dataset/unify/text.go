@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/spark"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/civil"
 	"github.com/sluice-engine/sluice/model"
@@ -19,7 +20,7 @@ func (m *Mapping) Print(columns []string) {
 	for i := range m.leaves {
 		l := &m.leaves[i]
 		asked := slices.Contains(columns, l.column.ColumnPath()[0])
-		if !asked || !l.nulls || l.missing || !isString(l.column.SchemaNode()) {
+		if !asked || !l.nulls || l.missing || !declared.IsText(l.column.SchemaNode()) {
 			continue
 		}
 		if convert := printer(l.from); convert != nil {
@@ -28,11 +29,6 @@ func (m *Mapping) Print(columns []string) {
 			l.nulls, l.printed = false, true
 		}
 	}
-}
-
-func isString(n schema.Node) bool {
-	_, ok := n.LogicalType().(schema.StringLogicalType)
-	return ok
 }
 
 // printer returns the conversion of values to the texts that they have in CSV files of Sluice; nil if they have none.
@@ -89,7 +85,7 @@ func Converts(from, to schema.Node) bool {
 	if !isLeaf || !isLeafToo {
 		return false
 	}
-	if isString(to) && hasText(typeOf(leaf)) {
+	if declared.IsText(to) && hasText(typeOf(leaf)) {
 		return true
 	}
 	t, ok := widest(typeOf(wanted), typeOf(leaf))

@@ -27,7 +27,7 @@ func sameShredding(a, b *schema.GroupNode) bool {
 // variants merges two variants.
 func (m *merger) variants(a, b *schema.GroupNode, rep parquet.Repetition) (schema.Node, error) {
 	if sameShredding(a, b) {
-		return copyNode(a, rep)
+		return Copy(a, rep)
 	}
 	return unshredded(a, rep)
 }
@@ -76,7 +76,7 @@ func SettleVariants(want *schema.Schema, files []*schema.Schema) (*schema.Schema
 		if differs[n] || variant.IsDamaged(n) {
 			return unshredded(n, n.RepetitionType())
 		}
-		return copyNode(n, n.RepetitionType())
+		return Copy(n, n.RepetitionType())
 	})
 }
 

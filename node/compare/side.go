@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/dataset/verify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -65,7 +66,7 @@ func (s *side) list(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *side) isText() bool { return footers.IsText(s.Job.InputFormat) }
+func (s *side) isText() bool { return formats.IsText(s.Job.InputFormat) }
 
 // readForms reads what the dataset has stored about text. Without a description that can be read, text is read by its
 // values alone. Where each job has written one partition, the description of the first file stands for all.

@@ -18,7 +18,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/plan/input/compact"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 )
 
 // Checks of a directory for `sluice status`. Each finds one reason why a reader cannot open all files together, or
@@ -114,7 +113,7 @@ func damageProblems(files []compact.Footer) []status.Problem {
 func emptyProblems(empty []parquet.Found) []status.Problem {
 	broken := slices.DeleteFunc(slices.Clone(empty), func(f parquet.Found) bool {
 		format, _ := formats.Of(f.Path)
-		return footers.IsText(format)
+		return formats.IsText(format)
 	})
 	if len(broken) == 0 {
 		return nil

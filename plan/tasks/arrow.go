@@ -85,14 +85,7 @@ func (m *maker) withOrders(columns *arrowlane.Columns) map[int]arrow.Array {
 
 // without removes a key from the metadata of the schema.
 func without(c *arrowlane.Columns, key string) *arrowlane.Columns {
-	meta := c.Schema.Metadata()
-	var keys, values []string
-	for i, k := range meta.Keys() {
-		if k != key {
-			keys, values = append(keys, k), append(values, meta.Values()[i])
-		}
-	}
-	left := arrow.NewMetadata(keys, values)
+	left := filemeta.WithoutKeys(c.Schema.Metadata(), func(k string) bool { return k == key })
 	return arrowlane.NewColumns(arrow.NewSchema(c.Schema.Fields(), &left), c.Dictionaries)
 }
 

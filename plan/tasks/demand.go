@@ -3,6 +3,7 @@ package tasks
 import (
 	"math"
 
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -66,7 +67,7 @@ func DemandWithValues(d layout.Demand, values int64, columns int) layout.Demand 
 
 // recordExpansion returns the memory for a byte of files that are not Parquet.
 func recordExpansion(in *footers.Input) float64 {
-	if !footers.IsText(in.Records.Format) {
+	if !formats.IsText(in.Records.Format) {
 		return unknownExpansion
 	}
 	for i := range in.Files {

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -105,7 +106,7 @@ func collect(ctx context.Context, at place, foreign bool, dir string, running ma
 	}
 	var o owner
 	owned := err == nil && json.Unmarshal(text, &o) == nil && o.Out != ""
-	if foreign && (!owned || !within(o.Out, dir)) {
+	if foreign && (!owned || !tableformat.Within(dir, o.Out)) {
 		return nil, nil
 	}
 	c, err := at.look(ctx)
@@ -134,10 +135,4 @@ func collect(ctx context.Context, at place, foreign bool, dir string, running ma
 		return left, nil
 	}
 	return left, at.remove(ctx)
-}
-
-// within reports whether an output is a directory or below it.
-func within(out, dir string) bool {
-	dir = strings.TrimSuffix(dir, "/")
-	return out == dir || strings.HasPrefix(out, dir+"/")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -21,7 +22,7 @@ func (t *Table) Damaged(ctx context.Context, files []File, o Options) ([]error, 
 	defer vfs.Announce(o.FS, vfs.Announcement{Names: lists.Of(files, func(f File) string { return f.Path })})()
 	err := parallel.Each(ctx, max(o.Threads, 1), len(files), func(i int) error {
 		err := c.check(ctx, &files[i])
-		if isDamage(err) {
+		if model.IsDamage(err) {
 			damage[i], err = err, nil
 		}
 		return err

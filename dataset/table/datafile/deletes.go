@@ -44,17 +44,11 @@ func (e *DeleteError) Unwrap() error { return e.Err }
 
 // deleteError marks an error, which may be nil, as that of a delete file.
 func deleteError(path string, err error) error {
-	if !isDamage(err) {
+	if !model.IsDamage(err) {
 		return err
 	}
 	return &DeleteError{Path: path, Err: model.Failf(model.ReasonInput,
 		"the deleted rows of the table cannot be determined: %w", err)}
-}
-
-// isDamage reports whether an error is due to a file, so that another attempt does not help.
-func isDamage(err error) bool {
-	var f *model.Failure
-	return errors.As(err, &f) && f.Reason == model.ReasonInput
 }
 
 // Deletes finds the deleted rows of a list of data files. Its methods may be called concurrently.

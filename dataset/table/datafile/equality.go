@@ -176,7 +176,7 @@ func (j *join) probe(ctx context.Context, t *target, r *keyReader) error {
 		}
 		return err
 	})
-	if isDamage(err) {
+	if model.IsDamage(err) {
 		t.damage, err = err, nil
 	}
 	return err

@@ -58,7 +58,7 @@ func check(t *testing.T, err error) {
 // wantDamage requires a failure of ReasonInput that contains a text.
 func wantDamage(t *testing.T, err error, part string) {
 	t.Helper()
-	if !isDamage(err) || !strings.Contains(err.Error(), part) {
+	if !model.IsDamage(err) || !strings.Contains(err.Error(), part) {
 		t.Errorf("error %v, want a failure of the input with %q", err, part)
 	}
 }

@@ -64,7 +64,7 @@ func (d *definition) interpret() (err error) {
 	d.voids, d.fromFloat = c.voids, c.fromFloat
 	d.unchecked = c.unchecked
 	for _, name := range d.metadata.PartitionColumns {
-		f := fieldNamed(d.fields, name)
+		f := table.FieldNamed(d.fields, name)
 		if f == nil || len(f.Fields) > 0 {
 			return fmt.Errorf("its partition column %q is no column of a primitive type", name)
 		}
@@ -107,18 +107,10 @@ func (d *definition) lineageField(c *converter, property string) *table.Field {
 	return &f
 }
 
-// fieldNamed returns the field with a name in any case, or nil.
-func fieldNamed(fields []table.Field, name string) *table.Field {
-	if i := slices.IndexFunc(fields, func(f table.Field) bool { return strings.EqualFold(f.Name, name) }); i >= 0 {
-		return &fields[i]
-	}
-	return nil
-}
-
 // columnsNamed returns the columns with some names, each once. It ignores unknown names.
 func (d *definition) columnsNamed(names []string) (columns []table.Field) {
 	for _, name := range names {
-		if f := fieldNamed(d.fields, name); f != nil && fieldNamed(columns, name) == nil {
+		if f := table.FieldNamed(d.fields, name); f != nil && table.FieldNamed(columns, name) == nil {
 			columns = append(columns, *f)
 		}
 	}

@@ -73,7 +73,7 @@ func limitMember(fields []table.Field, declared string) bool {
 	if quoted := len(name) >= 2 && name[0] == '`'; quoted {
 		name = strings.ReplaceAll(name[1:len(name)-1], "``", "`")
 	}
-	f := fieldNamed(fields, name)
+	f := table.FieldNamed(fields, name)
 	return f != nil && len(parts) == 2 && limit(f, parts[1])
 }
 

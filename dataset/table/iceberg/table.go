@@ -97,10 +97,8 @@ func (t *Table) withCaveat(m *metadata, s *table.Snapshot, err error) (*table.Sn
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

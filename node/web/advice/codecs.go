@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/units"
 )
@@ -14,8 +15,6 @@ var (
 	writingText    = map[string]float64{"gzip": 0.6, "zstd": 0.6}
 	writingParquet = map[string]float64{"gzip": 0.6}
 )
-
-func isText(f model.Format) bool { return f == model.FormatCSV || f == model.FormatNDJSON }
 
 // spent returns the seconds of the job that its stages spent on an activity. A stage counts with its time on the clock.
 func (j job) spent(activity func(*model.StageStatus) float64) (seconds float64) {
@@ -45,7 +44,7 @@ func (j job) decompressing() Finding {
 	f := Finding{Title: "Decompressing " + codec + " made the job slow"}
 	f.Evidence = text("The input is %v with %v, and reading it took about %v.", j.Plan.InputFormat, codec,
 		units.FloatSeconds(reading))
-	if isText(j.Plan.InputFormat) {
+	if formats.IsText(j.Plan.InputFormat) {
 		f.Gain = reading * readingText[codec]
 		f.Remedy = text("Let the source write Parquet, or text without compression. One thread decompresses a file, so " +
 			"several files are faster than one.")
@@ -64,7 +63,7 @@ func (j job) compressing() Finding {
 	var writing, part float64
 	var remedy Text
 	switch {
-	case isText(j.Spec.Format):
+	case formats.IsText(j.Spec.Format):
 		writing = j.spent(func(s *model.StageStatus) float64 { return s.WorkSeconds.Writing })
 		part = writingText[codec]
 		better.Compression = "none"

@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/history"
@@ -63,7 +64,7 @@ func (j job) badInput() Text {
 		return text("%v reads the column with a type that holds the value.", literal("--type "+quote.Word(j.Failure.Type)))
 	case len(j.Spec.Stages) > 0:
 		return text("Repair or remove what the message names.")
-	case j.Plan != nil && isText(j.Plan.InputFormat):
+	case j.Plan != nil && formats.IsText(j.Plan.InputFormat):
 		return text("Repair the file. %v keeps the text that does not fit in the column %v.",
 			literal("--on-bad-record rescue"), literal(model.RescuedColumn))
 	}

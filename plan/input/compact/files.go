@@ -114,7 +114,7 @@ func (f *file) read(fsys vfs.FS, job *compiled.Job, chunks *atomic.Int64) (err e
 
 // keepDamage stores an error that is due to the content of the file, and returns any other error.
 func (f *file) keepDamage(err error) error {
-	if footers.IsDamage(err) {
+	if model.IsDamage(err) {
 		f.err = err
 		return nil
 	}

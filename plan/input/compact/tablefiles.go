@@ -74,7 +74,7 @@ func (f *tableFile) keep(err error) error {
 	switch {
 	case errors.As(err, new(*datafile.DeleteError)):
 		f.stays = err
-	case footers.IsDamage(err):
+	case model.IsDamage(err):
 		f.damage = err
 	default:
 		return err

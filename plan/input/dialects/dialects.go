@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/charset"
@@ -16,7 +17,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -44,7 +44,7 @@ type writing struct {
 // another dialect.
 func Warnings(ctx context.Context, fsys vfs.FS, job *compiled.Job, sc *schemas.Schema) (model.Notes, error) {
 	adds := sc.Dataset.HasFiles()
-	if !footers.IsText(job.Format) || (!adds && !listing.ReplacesInput(job)) {
+	if !formats.IsText(job.Format) || (!adds && !listing.ReplacesInput(job)) {
 		return nil, nil
 	}
 	inFiles, _, err := parquet.Project(sc.Columns, sc.Partitioning(job).Dropped())

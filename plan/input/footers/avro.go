@@ -41,7 +41,7 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 	defer parquet.Announce(o.FS, found, avro.SampledBytes)()
 	err := parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
 		in.Files[i], headers[i], err = cutAvro(o, found[i], options.Limits)
-		if o.Job.OnBadFile == model.BadFileSkip && IsDamage(err) {
+		if o.Job.OnBadFile == model.BadFileSkip && model.IsDamage(err) {
 			bad[i], err = err, nil
 		}
 		return err

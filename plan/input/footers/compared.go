@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -93,7 +94,7 @@ func (r *recordReader) comparedColumns(sample *schema.Schema, rec *Records,
 	}
 	// A job does not read 007 as a number unless it is told to. The other dataset shows that it was.
 	rec.Options.Strict, rec.Options.CSV.Versions = nil, nil
-	if IsText(rec.Format) {
+	if formats.IsText(rec.Format) {
 		rec.Lane, err = arrowlane.NewText(sc, r.Counterpart.Arrow)
 	} else {
 		rec.Lane, err = recordfile.NewLane(sc, rec.Arrow)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -20,7 +21,7 @@ import (
 // feed returns what inference needs to read text files like the earlier files of the dataset. given is the schema that
 // the user has given, or nil.
 func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinfer.Feed, err error) {
-	if !IsText(input) {
+	if !formats.IsText(input) {
 		return f, nil
 	}
 	f.Adds = r.Job.AddsFiles()

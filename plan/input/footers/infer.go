@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/record"
@@ -91,7 +92,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if err := r.followDataset(&rec.Sample, &limits.Feed); err != nil {
 		return err
 	}
-	if IsText(rec.Format) {
+	if formats.IsText(rec.Format) {
 		r.followPartitions(&rec.Sample)
 	}
 	if err := r.copyJSON(rec, sources); err != nil {

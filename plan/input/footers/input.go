@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -232,10 +233,7 @@ func (in *Input) JSONRows() string {
 func (in *Input) HasOwnSchemas() bool { return in.Records == nil || in.Records.Lane == nil }
 
 // IsText reports whether the input has no types of its own.
-func (in *Input) IsText() bool { return in.Records != nil && IsText(in.Records.Format) }
-
-// IsText reports whether the files of a format have no types.
-func IsText(f model.Format) bool { return f == model.FormatCSV || f == model.FormatNDJSON }
+func (in *Input) IsText() bool { return in.Records != nil && formats.IsText(in.Records.Format) }
 
 // InFiles reports whether some file contains a column, whose name may differ in case.
 func (in *Input) InFiles(column string) bool {

@@ -64,7 +64,7 @@ func (o *Options) eachFile(ctx context.Context, files int, do func(i int) error)
 	skips := o.Job.OnBadFile == model.BadFileSkip && !o.inOutput
 	return bad, parallel.Each(ctx, FilesAtOnce, files, func(i int) error {
 		err := do(i)
-		if skips && IsDamage(err) {
+		if skips && model.IsDamage(err) {
 			bad[i], err = err, nil
 		}
 		return err

@@ -13,7 +13,6 @@ package footers
 
 import (
 	"context"
-	"errors"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -110,10 +109,4 @@ func Read(ctx context.Context, o Options, l listing.Listing) (in *Input, err err
 	}
 	in.Placing = l.Placing
 	return in, nil
-}
-
-// IsDamage reports whether an error is due to the content of a file, so that a job can leave this file out.
-func IsDamage(err error) bool {
-	f, ok := errors.AsType[*model.Failure](err)
-	return ok && f.Reason == model.ReasonInput
 }

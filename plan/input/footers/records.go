@@ -110,7 +110,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 		head = arrowipc.SchemaBytes
 	}
 	done := func() {}
-	if IsText(f) && areMany(ctx, found) {
+	if formats.IsText(f) && areMany(ctx, found) {
 		r.others = r.askForSamples(ctx, found, rec)
 	} else {
 		done = parquet.Announce(r.FS, found, head)
@@ -220,7 +220,7 @@ func (r *recordReader) cutRecords(ctx context.Context, found parquet.Found, src 
 
 // withRescued returns the schema of a text input with the column of --on-bad-record rescue, if the job has that option.
 func (r *recordReader) withRescued(sc *schema.Schema, rec *Records) (*schema.Schema, error) {
-	if r.Job.OnBadRecord != model.BadRecordRescue || !IsText(rec.Format) {
+	if r.Job.OnBadRecord != model.BadRecordRescue || !formats.IsText(rec.Format) {
 		return sc, nil
 	}
 	if r.Job.Schema == "" && rec.Sample.Schema.HasField(model.RescuedColumn) {

@@ -81,7 +81,7 @@ func byPath(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) }
 
 // isCausedByFiles reports whether an error can be due to the content of files, and would occur again.
 func isCausedByFiles(err error) bool {
-	return !isOfGivenType(err) && (existing.IsRefusal(err) || footers.IsDamage(err))
+	return !isOfGivenType(err) && (existing.IsRefusal(err) || model.IsDamage(err))
 }
 
 // isOfGivenType reports whether an error is that of a type in the options which the output cannot get.

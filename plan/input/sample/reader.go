@@ -65,7 +65,7 @@ var ErrEnough = errors.New("the sample is complete")
 
 // Skips reports whether an error is that of a damaged file which the job leaves out. A sample continues without it.
 func (r *Reader) Skips(err error) bool {
-	return r.Job.OnBadFile == model.BadFileSkip && footers.IsDamage(err)
+	return r.Job.OnBadFile == model.BadFileSkip && model.IsDamage(err)
 }
 
 // Goroutines returns the number of goroutines that read columns at a time. Reads from an object store mostly wait for

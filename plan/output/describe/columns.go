@@ -9,12 +9,12 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
 
@@ -24,7 +24,7 @@ func (d *describer) columnsAfter(before *description.Description, valued map[str
 	if err == nil {
 		sc, err = d.withCopiedTypes(sc)
 	}
-	if err == nil && footers.IsText(d.job.Format) {
+	if err == nil && formats.IsText(d.job.Format) {
 		sc, err = allNullable(sc)
 	}
 	if err != nil {

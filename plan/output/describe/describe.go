@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -241,7 +242,7 @@ func (d *describer) meaningsAfter(before *description.Description, sc *schema.Sc
 		fields := columns.Schema.Fields()
 		meanings = filemeta.Meanings(filemeta.OfArrow(fields, arrowlane.UniqueNames(fields)))
 	}
-	if footers.IsText(d.job.Format) { // only periods are written in another way than their Parquet type
+	if formats.IsText(d.job.Format) { // only periods are written in another way than their Parquet type
 		meanings = slices.DeleteFunc(meanings, func(f arrow.Field) bool {
 			_, periods := textvalue.IsPeriod(f)
 			return !periods || (d.schema.Dataset != nil && d.schema.Dataset.NumbersInText(f.Name))

@@ -228,9 +228,4 @@ func (k Key) describeEmpty() string {
 		model.NumberOf(int64(k.numPartitions), "partition"), verb, nameSome(k.Empty))
 }
 
-func nameSome(partitions []string) string {
-	if more := len(partitions) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(partitions[:maxNamed], ", "), more)
-	}
-	return strings.Join(partitions, ", ")
-}
+func nameSome(partitions []string) string { return model.NameFirst(maxNamed, partitions) }

@@ -22,7 +22,7 @@ import (
 // UnlessDamaged returns an error unless it is due to the content of a file. The job reports such a file, or leaves it
 // out, or is planned again.
 func UnlessDamaged(err error) error {
-	if footers.IsDamage(err) {
+	if model.IsDamage(err) {
 		return nil
 	}
 	return err

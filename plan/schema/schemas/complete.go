@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -218,7 +219,7 @@ func (c *completion) noteSimplified() {
 // noteColumnsInFiles adds a note about readers that cannot read partition columns which the files have, too.
 func (c *completion) noteColumnsInFiles() {
 	hasDirectories := len(c.Job.PartitionBy) > 0 && !c.Job.FileName.HasValue()
-	if c.Job.WritePartitionColumns && hasDirectories && !footers.IsText(c.Job.Format) {
+	if c.Job.WritePartitionColumns && hasDirectories && !formats.IsText(c.Job.Format) {
 		c.note(model.CodeReaderLimit,
 			"%s is in the files and in the names of their directories: DuckDB, Polars and Spark read both; pandas and pyarrow need pd.read_parquet(DIR, partitioning=None)",
 			strings.Join(c.Job.PartitionBy, ", "))

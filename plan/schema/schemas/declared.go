@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
@@ -390,7 +391,7 @@ func (b *builder) needsType(column string) bool {
 // noteWideDecimals adds a note for each column of the output with decimals that many readers misread. Package stages
 // has its own note for the inputs of a query.
 func (c *completion) noteWideDecimals() {
-	writesTypes := !c.Job.InPlace() && !footers.IsText(c.Job.Format) && c.out.Table == nil
+	writesTypes := !c.Job.InPlace() && !formats.IsText(c.Job.Format) && c.out.Table == nil
 	if !writesTypes || c.Purpose == ForQuery || c.Purpose == ForResult {
 		return
 	}

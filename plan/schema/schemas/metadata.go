@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 )
 
 // joinMetadata joins the key-value metadata of the files, for the columns that are read.
@@ -61,7 +61,7 @@ func (c *completion) joinMetadata() (err error) {
 	if err := c.storePartitions(); err != nil {
 		return err
 	}
-	if c.out.Input.Records == nil && footers.IsText(c.Job.Format) {
+	if c.out.Input.Records == nil && formats.IsText(c.Job.Format) {
 		for _, f := range unify.Fields(c.out.Reading()) {
 			if unit := c.out.Target.Unit(f.Name()); unit != "" {
 				c.note(model.CodeMeaningLost,

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -123,6 +124,6 @@ func (s *Schema) usesPattern(job *compiled.Job, id arrow.Type) bool {
 			return true
 		}
 	}
-	return (in.IsText() || footers.IsText(job.Format)) &&
+	return (in.IsText() || formats.IsText(job.Format)) &&
 		slices.ContainsFunc(parquet.Leaves(s.Columns), func(l *schema.Column) bool { return isOfType(l.SchemaNode()) })
 }

@@ -4,13 +4,14 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 )
 
 // printVariants makes variants JSON if the rows become text.
 func (b *builder) printVariants() (err error) {
-	if b.Shown || (b.Purpose == ForFiles && footers.IsText(b.Job.Format)) {
+	if b.Shown || (b.Purpose == ForFiles && formats.IsText(b.Job.Format)) {
 		b.out.Schema, err = unify.VariantsAsJSON(b.out.Schema)
 	}
 	return err

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/shell"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/schema/categories"
@@ -44,7 +44,7 @@ func (c *comparison) caseNotes() (notes model.Notes) {
 
 // compareCategories adds the warnings about categories to a result.
 func (c *comparison) compareCategories(ctx context.Context, r categories.Request, to *Result) error {
-	if footers.IsText(c.job.Format) {
+	if formats.IsText(c.job.Format) {
 		return nil
 	}
 	r.Files = &category.Reader{FS: c.Set.fs}

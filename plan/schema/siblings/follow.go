@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -89,7 +90,7 @@ func (j *Job) readsFeed(ctx context.Context) bool {
 		return false
 	}
 	format, err := footers.FormatOf(ctx, j.options.FS, j.options.Job, j.listing.Files)
-	return err == nil && footers.IsText(format)
+	return err == nil && formats.IsText(format)
 }
 
 // readLike reads the input with the types and forms of another part of the dataset. A column keeps its own type if one

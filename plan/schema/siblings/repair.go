@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
 
@@ -41,7 +41,7 @@ func (c *comparison) warnings(ctx context.Context) (model.Notes, error) {
 		return nil, err
 	}
 	again := *c.job // the job with the options that repair its output
-	if footers.IsText(c.job.Format) {
+	if formats.IsText(c.job.Format) {
 		notes, err := c.kindNotes()
 		return slices.Concat(notes, warnings, c.formWarnings(ctx, &again)), err
 	}

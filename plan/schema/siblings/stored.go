@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -28,7 +29,7 @@ func (j *Job) StoredTypes(ctx context.Context, rows *sample.Reader) (types []str
 	in := rows.Schema.Input
 	isParquet := in.Records == nil && in.Table == nil
 	hasUnpadded := in.IsText() && len(in.Records.Sample.Patterns.Unpadded) > 0
-	if rows.Schema.Dataset != nil || footers.IsText(rows.Job.Format) || (!isParquet && !hasUnpadded) {
+	if rows.Schema.Dataset != nil || formats.IsText(rows.Job.Format) || (!isParquet && !hasUnpadded) {
 		return nil, model.Note{}
 	}
 	c, err := j.newComparison(ctx, rows, schemas.ForFiles)

@@ -68,7 +68,7 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 // addedColumns returns the columns of a result of define that Base lacks.
 func (t *target) addedColumns(s *table.Snapshot) (names []string) {
 	for _, f := range s.Fields {
-		if t.Base == nil || fieldNamed(t.Base.Fields, f.Name) == nil {
+		if t.Base == nil || table.FieldNamed(t.Base.Fields, f.Name) == nil {
 			names = append(names, f.Name)
 		}
 	}

@@ -92,7 +92,7 @@ func timeColumnOf(f *table.Field, fields []table.Field, parts []string) (timeCol
 		}
 	}
 	at := strings.LastIndexByte(f.Name, '_')
-	unit, source := strings.ToLower(f.Name[at+1:]), fieldNamed(fields, f.Name[:max(at, 0)])
+	unit, source := strings.ToLower(f.Name[at+1:]), table.FieldNamed(fields, f.Name[:max(at, 0)])
 	if source == nil || !slices.Contains(model.TimeUnits, unit) || f.WriteDefault != nil {
 		return timeColumn{}, false
 	}
@@ -130,12 +130,12 @@ func (t *target) withTimeColumns(ctx context.Context, fields []table.Field,
 			if err := t.checkSource(text, part, own); err != nil {
 				return nil, nil, err
 			}
-			if fieldNamed(fields, part.Directory()) == nil {
+			if table.FieldNamed(fields, part.Directory()) == nil {
 				fields = append(fields, table.Field{Name: part.Directory(), Type: table.Type{Kind: kinds[part.Type()]}})
 			}
-			f := fieldNamed(fields, part.Directory())
+			f := table.FieldNamed(fields, part.Directory())
 			name, f.TimePart = f.Name, text
-		} else if f := fieldNamed(fields, text); f != nil {
+		} else if f := table.FieldNamed(fields, text); f != nil {
 			c, ok := timeColumnOf(f, fields, t.partsOfInput(ctx))
 			if ok && unify.Derives(own.Schema, c.option()) && c.isIn(t.partsOfInput(ctx)) {
 				f.TimePart = c.option()
@@ -295,14 +295,6 @@ func (t *target) refuseMissing(unknown []timeColumn, computable bool) error {
 	return widen.NewGivenTypeError(model.Failf(model.ReasonUser,
 		"the input has no column %q, by which table %s is partitioned, so its rows would be in the partition of null: %s",
 		c.name, t.Name, advice))
-}
-
-// fieldNamed returns the field with a name in any case, or nil.
-func fieldNamed(fields []table.Field, name string) *table.Field {
-	if i := slices.IndexFunc(fields, func(f table.Field) bool { return strings.EqualFold(f.Name, name) }); i >= 0 {
-		return &fields[i]
-	}
-	return nil
 }
 
 func containsFold(names []string, name string) bool {

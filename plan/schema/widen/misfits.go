@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
 )
@@ -37,7 +38,7 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 	asked := declared.AskedBy(w.Job.Spec())
 	var mu sync.Mutex // guards found
 	record := func(leaf int, err error) error {
-		if !footers.IsDamage(err) {
+		if !model.IsDamage(err) {
 			return err
 		}
 		mu.Lock()
@@ -126,7 +127,7 @@ func (w *widening) checkRecords(ctx context.Context, file int, m *unify.Mapping,
 			}
 			return true, nil
 		})
-		if footers.IsDamage(err) {
+		if model.IsDamage(err) {
 			return nil // the job reports a damaged record, or leaves it out
 		}
 		if err != nil {

@@ -2,9 +2,9 @@ package ui
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // shownTasks is the number of the slowest tasks that are printed. The JSON document has all.
@@ -16,7 +16,7 @@ func (p *printer) profile(j *model.JobStatus) {
 	p.times(j.Stages)
 	if f := j.Failed; f != nil {
 		t := columns("failed task", "executor", ">time", ">attempts")
-		t.AppendRow([]any{fmt.Sprintf("stage %d, task %d", f.Stage, f.Task), f.Executor, inSeconds(f.Seconds), f.Attempts})
+		t.AppendRow([]any{fmt.Sprintf("stage %d, task %d", f.Stage, f.Task), f.Executor, units.FloatSeconds(f.Seconds), f.Attempts})
 		p.table(t.Render())
 	}
 	if len(j.Slowest) > 0 {
@@ -26,7 +26,7 @@ func (p *printer) profile(j *model.JobStatus) {
 			if s.Running {
 				name += " (not done)"
 			}
-			t.AppendRow([]any{name, s.Executor, inSeconds(s.Seconds), s.Attempts, Count(s.Rows), s.Spills})
+			t.AppendRow([]any{name, s.Executor, units.FloatSeconds(s.Seconds), s.Attempts, Count(s.Rows), s.Spills})
 		}
 		p.table(t.Render())
 	}
@@ -47,7 +47,7 @@ func (p *printer) times(stages []model.StageStatus) {
 		if g.TaskSeconds == nil {
 			continue
 		}
-		row := []any{g.Stage, inSeconds(g.TaskSeconds.Median), inSeconds(g.TaskSeconds.Max)}
+		row := []any{g.Stage, units.FloatSeconds(g.TaskSeconds.Median), units.FloatSeconds(g.TaskSeconds.Max)}
 		if w := g.WorkSeconds; w != nil {
 			for _, part := range []float64{w.Reading, w.Shuffling, w.Writing, w.Waiting, w.Computing} {
 				row = append(row, fmt.Sprintf("%.0f %%", 100*part/w.Total()))
@@ -60,5 +60,3 @@ func (p *printer) times(stages []model.StageStatus) {
 		p.table(t.Render())
 	}
 }
-
-func inSeconds(s float64) string { return Duration(time.Duration(s * float64(time.Second))) }

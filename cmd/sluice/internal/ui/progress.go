@@ -70,15 +70,8 @@ func (l Lane) rows() string {
 
 // fraction returns the finished part of a lane: of its rows if their number is known, else of its tasks.
 func (l Lane) fraction() float64 {
-	switch {
-	case l.ended():
-		return 1
-	case l.RowsGoal > 0:
-		return min(float64(l.Rows)/float64(l.RowsGoal), 1)
-	case l.Tasks > 0:
-		return float64(l.Done) / float64(l.Tasks)
-	}
-	return 0
+	stage := model.StageStatus{Tasks: l.Tasks, Done: l.Done, Rows: l.Rows, RowsGoal: l.RowsGoal}
+	return stage.Fraction()
 }
 
 // Of returns the snapshot of a job.
