@@ -13,10 +13,7 @@ func matched(a, b *schema.GroupNode, inside bool) bool {
 	if a.NumFields() != b.NumFields() {
 		return false
 	}
-	if inside {
-		return true
-	}
-	return isCollection(a) && isCollection(b) && a.NumFields() == 1
+	return inside || (isCollection(a) && isCollection(b) && a.NumFields() == 1)
 }
 
 func isCollection(n schema.Node) bool {

@@ -10,12 +10,7 @@ import (
 // promotion returns the conversion of a leaf of a table's file to the current type of its column. The table defines the
 // meaning of values, so it also accepts files whose annotations differ only in that meaning, as its other readers do.
 func promotion(from, to *schema.Column) (c conversion, ok bool) {
-	fromNode, isLeaf := from.SchemaNode().(*schema.PrimitiveNode)
-	toNode, isLeafToo := to.SchemaNode().(*schema.PrimitiveNode)
-	if !isLeaf || !isLeafToo {
-		return conversion{}, false // this cannot happen: a column is always a leaf
-	}
-	a, b := typeOf(fromNode), typeOf(toNode)
+	a, b := typeOfColumn(from), typeOfColumn(to)
 	stored, wanted := momentOf(a.logical, a.physical), momentOf(b.logical, b.physical)
 	switch {
 	case a.same(b), isPlainBytes(a) && isPlainBytes(b) && a.length == b.length:

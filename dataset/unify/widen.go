@@ -28,6 +28,10 @@ func typeOf(n *schema.PrimitiveNode) leafType {
 	return t
 }
 
+func typeOfColumn(c *schema.Column) leafType {
+	return typeOf(c.SchemaNode().(*schema.PrimitiveNode)) //nolint:errcheck // a column is always a leaf
+}
+
 func (t leafType) same(o leafType) bool {
 	return t.name == o.name && t.physical == o.physical && t.length == o.length
 }
@@ -164,12 +168,7 @@ type conversion struct {
 // conversionOf returns the conversion of a leaf to a type that widest has chosen, or that a dataset has to which the
 // rows are added. ok is false if there is none: then the leaf was merged on the assumption that it has no values.
 func conversionOf(from, to *schema.Column) (c conversion, ok bool) {
-	fromNode, isLeaf := from.SchemaNode().(*schema.PrimitiveNode)
-	toNode, isLeafToo := to.SchemaNode().(*schema.PrimitiveNode)
-	if !isLeaf || !isLeafToo {
-		return conversion{}, false // this cannot happen: a column is always a leaf
-	}
-	a, b := typeOf(fromNode), typeOf(toNode)
+	a, b := typeOfColumn(from), typeOfColumn(to)
 	if a.same(b) {
 		return conversion{}, true
 	}

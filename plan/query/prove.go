@@ -513,10 +513,7 @@ func (p *prover) markEqual(columns []column, a, b int) {
 
 // samePart reports whether two parts of the key are the same.
 func (p *prover) samePart(a, b int) bool {
-	if a == b {
-		return true
-	}
-	return p.search != nil && p.search.find(a) == p.search.find(b)
+	return a == b || (p.search != nil && p.search.find(a) == p.search.find(b))
 }
 
 // inSameTask reports whether rows with equal values in the columns are in the same task.

@@ -108,10 +108,7 @@ func (t *Table) HasDeletes(f *model.TableFile) bool {
 }
 
 func (t *Table) hasDeleteFiles(f *model.TableFile) bool {
-	if f == nil {
-		return false
-	}
-	return len(f.Positions) > 0 || len(t.applyingTo(f)) > 0
+	return f != nil && (len(f.Positions) > 0 || len(t.applyingTo(f)) > 0)
 }
 
 // Begin finds the deleted rows of the first window, for a caller that has no rows in memory yet.

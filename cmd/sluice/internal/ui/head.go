@@ -32,7 +32,7 @@ func (h *Head) Print(w io.Writer) error {
 			types.AppendRow([]any{"", line})
 		}
 	}
-	p := &printer{w: w, err: block(w, "", types)}
+	p := &printer{w: w, err: block(w, types)}
 	p.line("")
 	if p.err != nil {
 		return p.err

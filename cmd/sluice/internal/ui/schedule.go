@@ -73,7 +73,7 @@ func Schedules(w io.Writer, all []model.JobStatus, now time.Time) error {
 		t.AppendRow([]any{j.Job, j.Name, j.Spec.Every, j.State, last, next, s.Failures, Count(s.Jobs), Count(s.Files),
 			Count(s.Rows)})
 	}
-	return block(w, "", t)
+	return block(w, t)
 }
 
 // schedule prints the last runs of a schedule; s may be nil.

@@ -31,7 +31,7 @@ func Jobs(w io.Writer, jobs []model.JobStatus, now time.Time) error {
 		t.AppendRow([]any{j.Job, j.Name, state, since(now, j.Submitted), Seconds(age(j, now)),
 			fmt.Sprintf("%d/%d", done, all), Count(j.RowsTotal)})
 	}
-	return block(w, "", t)
+	return block(w, t)
 }
 
 // age returns the time since the submission of a job, or until its end.
@@ -53,7 +53,7 @@ func Executors(w io.Writer, executors []model.ExecutorStatus, now time.Time) err
 		t.AppendRow([]any{e.Executor, e.State, e.Addr, e.Threads, e.Slots, Size(e.Memory), e.Running, e.Outputs,
 			since(now, e.LastHeard)})
 	}
-	p := &printer{w: w, err: block(w, "", t)}
+	p := &printer{w: w, err: block(w, t)}
 	for _, e := range executors {
 		switch {
 		case e.Why == "" || e.State == "lost":
@@ -72,7 +72,7 @@ func Coordinators(w io.Writer, coordinators []model.CoordinatorStatus) error {
 	for _, c := range coordinators {
 		t.AppendRow([]any{c.ID, c.State, c.Addr, c.Version})
 	}
-	return block(w, "", t)
+	return block(w, t)
 }
 
 // Job prints a job: its job file, its stages, and its receipt or failure.

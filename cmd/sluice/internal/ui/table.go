@@ -45,11 +45,11 @@ func columns(header ...string) grid {
 	return grid{t}
 }
 
-// block writes a rendered table with an indentation.
-func block(w io.Writer, indent string, t grid) error {
+// block writes a rendered table without spaces at the ends of its lines.
+func block(w io.Writer, t grid) error {
 	var b strings.Builder
 	for _, line := range strings.Split(string(t.Render()), "\n") {
-		b.WriteString(strings.TrimRight(indent+line, " ") + "\n")
+		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
