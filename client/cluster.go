@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/grpc"
 
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
@@ -137,10 +138,8 @@ func (c *Cluster) Start(ctx context.Context, spec JobSpec, waiting func(error)) 
 		if first && waiting != nil {
 			waiting(err)
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, 4*c.retryEvery) != nil {
 			return Started{}, ctx.Err()
-		case <-time.After(4 * c.retryEvery):
 		}
 	}
 }
@@ -334,10 +333,8 @@ func (c *Cluster) call(ctx context.Context, ask func(context.Context, *transport
 		if !c.again(ctx, jobs, err) {
 			return c.explain(said)
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, c.retryEvery) != nil {
 			return c.explain(said)
-		case <-time.After(c.retryEvery):
 		}
 	}
 }
@@ -389,10 +386,8 @@ func (c *Cluster) follow(ctx context.Context, ask func(jobs *transport.JobsClien
 		if !c.again(ctx, jobs, err) || time.Since(lost) > c.retryFor {
 			return c.explain(err)
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, c.retryEvery) != nil {
 			return ctx.Err()
-		case <-time.After(c.retryEvery):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
@@ -162,10 +163,8 @@ func (e *Executor) keepSession(ctx context.Context) error {
 		delay := reconnectDelays[min(failures, len(reconnectDelays)-1)]
 		failures++
 		delay = delay/2 + rand.N(delay)
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, delay) != nil {
 			return ctx.Err()
-		case <-time.After(delay):
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/clock"
 )
 
 // changes records when this process last changed control objects, for a store that limits how often an object may be
@@ -43,5 +45,5 @@ func (c *changes) await(ctx context.Context, key string) error {
 	if !changed {
 		return nil
 	}
-	return sleep(ctx, time.Until(at.Add(c.interval)))
+	return clock.Sleep(ctx, time.Until(at.Add(c.interval)))
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/clock"
 )
 
 // S3 accepts about 3,500 writes per second for a prefix, and each key of a bulk delete counts as one. Fewer concurrent
@@ -38,7 +40,7 @@ func (p *deletePace) batch(ctx context.Context, keys []string) ([]string, error)
 	pause := max(time.Until(p.next), 0)
 	p.next = time.Now().Add(pause + time.Duration(len(keys))*time.Second/time.Duration(p.rate))
 	p.mu.Unlock()
-	return keys, sleep(ctx, pause)
+	return keys, clock.Sleep(ctx, pause)
 }
 
 // adapt halves the rate after an overload, and raises it slowly after a success.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/storage/govern"
 	"github.com/sluice-engine/sluice/storage/pending"
@@ -198,17 +199,7 @@ var rights = [numOps]string{
 }
 
 // wait waits for a random time between d/2 and d.
-func wait(ctx context.Context, d time.Duration) error { return sleep(ctx, d/2+rand.N(d/2+1)) }
-
-// sleep waits for d, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
-}
+func wait(ctx context.Context, d time.Duration) error { return clock.Sleep(ctx, d/2+rand.N(d/2+1)) }
 
 // governors are the adaptive limits of a bucket, one for each prefix.
 type governors struct {

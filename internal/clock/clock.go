@@ -29,3 +29,13 @@ func Or(ctx context.Context, otherwise func() time.Time) time.Time {
 	}
 	return otherwise()
 }
+
+// Sleep waits for a real time. If the context ends before that, it returns the cause.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -79,9 +80,7 @@ func (q *Queue) send(ctx, sending context.Context, st *model.JobStatus) error {
 			}
 			pause = max(pause, r.pause)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if clock.Sleep(ctx, pause) != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -123,10 +124,8 @@ func (w *Work) Release(ctx context.Context, job model.JobID) error {
 		if err := c.Resign(ctx); err == nil || errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, releasePause) != nil {
 			return ctx.Err()
-		case <-time.After(releasePause):
 		}
 	}
 }

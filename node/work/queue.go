@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
@@ -72,10 +73,8 @@ func (w *Work) awaitRelease(ctx context.Context, out string, began time.Time, pa
 		least, most = bucketFactor*lookLeast, bucketFactor*lookMost
 	}
 	for {
-		select {
-		case <-ctx.Done():
+		if clock.Sleep(ctx, min(max(time.Since(began)/lookShare, least), most)) != nil {
 			return
-		case <-time.After(min(max(time.Since(began)/lookShare, least), most)):
 		}
 		if claimed, err := w.hasClaim(ctx, out); err == nil && !claimed { // the next plan reports a lasting error
 			return

@@ -65,7 +65,7 @@ type Table struct {
 
 func newTable(name, uri string, client *restcatalog.Client, store *table.Store) *Table {
 	return &Table{
-		name: name, uri: uri, client: client, store: store, now: time.Now, sleep: sleep,
+		name: name, uri: uri, client: client, store: store, now: time.Now, sleep: clock.Sleep,
 		manifests: map[manifestKey][]*entry{}, targets: map[string]map[string]bool{},
 		reading: semaphore.NewWeighted(manifestBytes),
 	}
@@ -94,15 +94,6 @@ func (t *Table) withCaveat(m *metadata, s *table.Snapshot, err error) (*table.Sn
 		err = model.Failf(model.ReasonUser, "%w; %s", err, caveat)
 	}
 	return s, err
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // pause waits before a repetition: 20 to 40 ms before the first, and at most 2.6 s. The random part keeps writers from

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -60,10 +61,5 @@ func (c *Client) awaitPause(ctx context.Context, deadline time.Time) *Error {
 
 func sleep(ctx context.Context, d time.Duration) error {
 	defer meter.Remote(ctx, 0)()
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return clock.Sleep(ctx, d)
 }
