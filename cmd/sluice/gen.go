@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/shuffle/gen"
 	"github.com/sluice-engine/sluice/storage"
@@ -115,7 +116,7 @@ func (a *app) genEvents(ctx context.Context, o gen.Options, progress string, dry
 	r := genResult{Out: shown, Rows: res.Rows, Files: res.Files, Bytes: res.Bytes, Seconds: time.Since(start).Seconds()}
 	return a.print(r, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s rows in %s files, %s, written to %s in %s\n",
-			ui.Count(r.Rows), ui.Count(int64(r.Files)), ui.Size(r.Bytes), r.Out, ui.Duration(time.Since(start)))
+			ui.Count(r.Rows), ui.Count(int64(r.Files)), ui.Size(r.Bytes), r.Out, units.Duration(time.Since(start)))
 		return err
 	})
 }

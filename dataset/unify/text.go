@@ -33,12 +33,11 @@ func (m *Mapping) Print(columns []string) {
 
 // printer returns the conversion of values to the texts that they have in CSV files of Sluice; nil if they have none.
 func printer(from *schema.Column) converter {
-	node, isLeaf := from.SchemaNode().(*schema.PrimitiveNode)
+	t := typeOfColumn(from)
 	l, err := spark.NewLeaf(from)
-	if !isLeaf || err != nil || !l.HasText() || !hasText(typeOf(node)) {
+	if err != nil || !l.HasText() || !hasText(t) {
 		return nil
 	}
-	t := typeOf(node)
 	if bits := floatOf(t); bits > 0 {
 		return func(dst, v []byte) []byte { return textvalue.AppendFloat(dst, floatAt(v, bits), max(bits, 32)) }
 	}

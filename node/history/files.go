@@ -84,10 +84,6 @@ func (f files) remove(ctx context.Context, dir string, names []string) error {
 	return f.store.RemoveEmpty(ctx, f.at(dir, ""), 1)
 }
 
-// Check returns an error for a text that cannot be the place of a history, and otherwise the place in a form that is
-// valid in every directory.
-func Check(place string) (string, error) { return storage.Absolute(place) }
-
 // openFiles returns the files of a history, and the stores that the caller must close; nil for a directory.
 func openFiles(place string) (f files, set *stores.Set, err error) {
 	root, err := storage.Absolute(place)

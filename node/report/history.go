@@ -33,7 +33,7 @@ func (h *History) Check(spec model.JobSpec) (err error) {
 	if h.Place == "" {
 		return nil
 	}
-	if h.Place, err = history.Check(h.Place); err != nil {
+	if h.Place, err = storage.Absolute(h.Place); err != nil {
 		return err
 	}
 	_, _ = spec.WithPaths(func(key, path string) (string, error) { // the job reports paths that are invalid

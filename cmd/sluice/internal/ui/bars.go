@@ -12,6 +12,7 @@ import (
 	"github.com/vbauerster/mpb/v8/decor"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // writeLine writes a value as one line of JSON. It ignores errors, because a job does not fail for lack of a progress
@@ -62,7 +63,7 @@ func (b *bars) Update(s Snapshot) {
 	if s.Detail != "" {
 		head += " (" + s.Detail + ")"
 	}
-	head += "  " + Seconds(b.clock.elapsed())
+	head += "  " + units.Seconds(b.clock.elapsed())
 	b.head.Store(&head)
 	for i, l := range s.Lanes {
 		if i == len(b.lanes) {
@@ -117,7 +118,7 @@ func (lb *laneBar) show(c *clock, l Lane) {
 func (c *clock) brief(l Lane) string {
 	text := l.rows()
 	if left, ok := c.left(l); ok {
-		text = cmp.Or(text, l.count()) + ", " + Seconds(left) + " left"
+		text = cmp.Or(text, l.count()) + ", " + units.Seconds(left) + " left"
 	}
 	return text
 }

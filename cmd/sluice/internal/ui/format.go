@@ -12,12 +12,6 @@ func Count(n int64) string { return units.Count(n) }
 // counted formats a number with its noun: "1 file", "200 files".
 func counted(n int64, noun string) string { return units.Counted(n, noun) }
 
-// Duration formats a time with three digits, or in whole seconds from a minute on.
-func Duration(d time.Duration) string { return units.Duration(d) }
-
-// Seconds formats a time in whole seconds.
-func Seconds(d time.Duration) string { return units.Seconds(d) }
-
 // Size formats a number of bytes with an IEC unit.
 func Size(n int64) string { return units.Size(n) }
 
@@ -28,6 +22,3 @@ func perSecond(n int64, d time.Duration) int64 {
 	}
 	return int64(float64(n) / d.Seconds())
 }
-
-// percent formats a part of a whole, with a decimal digit below 10 %.
-func percent(part, whole int64) string { return units.Percent(part, whole) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // The values of --progress.
@@ -180,7 +181,7 @@ func (c *clock) figures(l Lane) string {
 		parts = append(parts, counted(l.Files, "file"))
 	}
 	if left, ok := c.left(l); ok {
-		parts = append(parts, "ETA "+Seconds(left))
+		parts = append(parts, "ETA "+units.Seconds(left))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // shownHotKeys is the number of the largest partitions in a receipt. The JSON document has all that the receipt
@@ -51,7 +52,7 @@ func ReceiptOnScreen(w io.Writer, r model.Receipt) error {
 func receipt(w io.Writer, r model.Receipt, brief bool) error {
 	p := &printer{w: w}
 	took := r.Ended.Sub(r.Submitted)
-	head := fmt.Sprintf("job %s %s in %s", r.Job, r.State, Duration(took))
+	head := fmt.Sprintf("job %s %s in %s", r.Job, r.State, units.Duration(took))
 	if rate := perSecond(r.RowsIn, took); rate > 0 && r.State == model.JobSucceeded {
 		head += fmt.Sprintf(", %s rows/s", Count(rate))
 	}
@@ -256,7 +257,7 @@ func (p *printer) leftOut(r model.Receipt) {
 // Summary prints what a user should know about a job whose output was printed, and not published.
 func Summary(w io.Writer, r model.Receipt) error {
 	p := &printer{w: w}
-	p.line("%s in, %s out (%s)", counted(r.RowsIn, "row"), Count(r.RowsOut), Duration(r.Ended.Sub(r.Submitted)))
+	p.line("%s in, %s out (%s)", counted(r.RowsIn, "row"), Count(r.RowsOut), units.Duration(r.Ended.Sub(r.Submitted)))
 	p.leftOut(r)
 	return p.err
 }
@@ -380,7 +381,7 @@ func (p *printer) hotKeys(r model.Receipt) {
 		if i == shownHotKeys {
 			break
 		}
-		t.AppendRow([]any{partitionName(k.Key, r.Mode), Count(k.Rows), percent(k.Rows, r.RowsOut), Size(k.Bytes)})
+		t.AppendRow([]any{partitionName(k.Key, r.Mode), Count(k.Rows), units.Percent(k.Rows, r.RowsOut), Size(k.Bytes)})
 	}
 	p.table(t.Render())
 }
@@ -410,5 +411,5 @@ func since(now, t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return Seconds(max(now.Sub(t), 0)) + " ago"
+	return units.Seconds(max(now.Sub(t), 0)) + " ago"
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // Run prints the line of a run for a log, and one for each of its notes. next is when new files are looked for again;
@@ -20,9 +21,9 @@ func Run(w io.Writer, r model.ScheduleRun, next time.Time) error {
 	}
 	switch {
 	case r.State == model.JobFailed && !r.Compaction && !next.IsZero():
-		text += "; next run in " + Seconds(next.Sub(r.Ended))
+		text += "; next run in " + units.Seconds(next.Sub(r.Ended))
 	case r.State == model.JobSucceeded && r.Nothing == "":
-		text += " in " + Duration(r.Ended.Sub(r.Began))
+		text += " in " + units.Duration(r.Ended.Sub(r.Began))
 	}
 	p.line("%s %s", at, text)
 	for _, n := range r.AllNotes() {
@@ -68,7 +69,7 @@ func Schedules(w io.Writer, all []model.JobStatus, now time.Time) error {
 		if s.Current != "" {
 			next = "now"
 		} else if !s.Next.IsZero() {
-			next = "in " + Seconds(max(s.Next.Sub(now), 0))
+			next = "in " + units.Seconds(max(s.Next.Sub(now), 0))
 		}
 		t.AppendRow([]any{j.Job, j.Name, j.Spec.Every, j.State, last, next, s.Failures, Count(s.Jobs), Count(s.Files),
 			Count(s.Rows)})
@@ -92,7 +93,7 @@ func (p *printer) schedule(s *model.ScheduleStatus, now time.Time) {
 	}
 	t := columns("job", "ended", ">time", "result")
 	for _, r := range s.Runs {
-		t.AppendRow([]any{r.Job, since(now, r.Ended), Duration(r.Ended.Sub(r.Began)), runResult(r)})
+		t.AppendRow([]any{r.Job, since(now, r.Ended), units.Duration(r.Ended.Sub(r.Began)), runResult(r)})
 	}
 	p.table(t.Render())
 }

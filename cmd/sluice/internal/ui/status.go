@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // Jobs prints a table of jobs.
@@ -28,7 +29,7 @@ func Jobs(w io.Writer, jobs []model.JobStatus, now time.Time) error {
 			state += " (every " + j.Spec.Every + ")"
 			j.RowsTotal = j.Schedule.Rows
 		}
-		t.AppendRow([]any{j.Job, j.Name, state, since(now, j.Submitted), Seconds(age(j, now)),
+		t.AppendRow([]any{j.Job, j.Name, state, since(now, j.Submitted), units.Seconds(age(j, now)),
 			fmt.Sprintf("%d/%d", done, all), Count(j.RowsTotal)})
 	}
 	return block(w, t)
@@ -93,7 +94,7 @@ func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 	}
 	p.pair("state", "%s", state)
 	p.pair("submitted", "%s, %s", j.Submitted.Format(time.RFC3339), since(now, j.Submitted))
-	p.pair("time", "%s", Duration(age(j, now)))
+	p.pair("time", "%s", units.Duration(age(j, now)))
 	if j.Failure != nil {
 		p.pair("failure", "%s (%s)", strings.ReplaceAll(j.Failure.Message, "\n", "; "), j.Failure.Reason)
 	}

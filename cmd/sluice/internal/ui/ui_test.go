@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
@@ -176,14 +177,14 @@ func TestFormats(t *testing.T) {
 		12340 * time.Millisecond: "12.3 s",
 		61 * time.Second:         "1m01s", 2*time.Hour + 5*time.Minute: "2h05m",
 	} {
-		if got := Duration(d); got != want {
-			t.Errorf("Duration(%v) = %s, want %s", d, got, want)
+		if got := units.Duration(d); got != want {
+			t.Errorf("units.Duration(%v) = %s, want %s", d, got, want)
 		}
 	}
 	for want, pair := range map[string][2]int64{"0 %": {0, 0}, "24 %": {24, 100}, "2.5 %": {25, 1000},
 		"< 0.1 %": {1, 100000}, "> 99.9 %": {99999, 100000}, "100 %": {5, 5}} {
-		if got := percent(pair[0], pair[1]); got != want {
-			t.Errorf("percent(%d, %d) = %s, want %s", pair[0], pair[1], got, want)
+		if got := units.Percent(pair[0], pair[1]); got != want {
+			t.Errorf("units.Percent(%d, %d) = %s, want %s", pair[0], pair[1], got, want)
 		}
 	}
 }
