@@ -90,10 +90,7 @@ func (e *Executor) mustEnd(now time.Time) bool {
 	if !now.Before(l.until) {
 		return true
 	}
-	if l.disconnected.IsZero() {
-		return false
-	}
-	return !e.holds() || now.Sub(l.disconnected) >= leaveWithoutSession
+	return !l.disconnected.IsZero() && (!e.holds() || now.Sub(l.disconnected) >= leaveWithoutSession)
 }
 
 // giveBack stops the attempts that will not end in time.

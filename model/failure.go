@@ -120,8 +120,7 @@ func Failf(r Reason, format string, a ...any) *Failure {
 // AsFailure returns the failure in err's chain with err's full text, or wraps err as otherwise.
 func AsFailure(err error, otherwise Reason) *Failure {
 	message := redact.URLs(err.Error())
-	var f *Failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*Failure](err); ok {
 		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, Stale: f.Stale,
 			Code: f.Code, Unreached: f.Unreached, cause: err}
 	}

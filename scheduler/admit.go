@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/planted"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -78,11 +79,8 @@ func (j *job) willWrite() bool {
 }
 
 // heldBytes returns the size of the job's map outputs, without copies.
-func (j *job) heldBytes() (bytes int64) {
-	for _, st := range j.stages {
-		bytes += st.written
-	}
-	return bytes
+func (j *job) heldBytes() int64 {
+	return lists.Sum(j.stages, func(st *stage) int64 { return st.written })
 }
 
 func (j *job) usesScratch() bool {

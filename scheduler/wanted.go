@@ -50,12 +50,7 @@ func (s *Scheduler) WantedExecutors() int {
 	if planted.Is(planted.HeldBytesIgnored) {
 		h = holdings{}
 	}
-	kept := 0
-	for _, x := range s.executors {
-		if len(x.running) > 0 || h.kept[x] {
-			kept++
-		}
-	}
+	kept := lists.Count(s.executors, func(x *executor) bool { return len(x.running) > 0 || h.kept[x] })
 	// A task whose only attempt hangs can use another executor. Further ones would only delay the failure of its job.
 	if slices.ContainsFunc(s.HungTasks(), func(t HungTask) bool { return !t.Compared }) {
 		kept++

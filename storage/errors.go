@@ -185,8 +185,7 @@ func IsKind(err error, kinds ...Kind) bool {
 
 // asError returns the *Error in the chain of err. Any other error is one of the connection.
 func asError(err error) *Error {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -200,8 +199,7 @@ func failure(err error) error {
 	if err == nil {
 		return nil
 	}
-	var f *model.Failure
-	if errors.As(err, &f) {
+	if _, ok := errors.AsType[*model.Failure](err); ok {
 		return err
 	}
 	var e *Error

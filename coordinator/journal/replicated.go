@@ -17,6 +17,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // ErrNotLeading reports that this server is not, or no longer, the leader. Appended entries may be durable or not; the
@@ -283,11 +285,8 @@ func (r *Replicated) Bootstrap(servers []Server) error {
 
 // Servers returns the members of the cluster that this server knows; none before it joined.
 func (r *Replicated) Servers() []Server {
-	var out []Server
-	for _, s := range r.raft.GetConfiguration().Configuration().Servers {
-		out = append(out, Server{ID: string(s.ID), Addr: string(s.Address)})
-	}
-	return out
+	known := r.raft.GetConfiguration().Configuration().Servers
+	return lists.Of(known, func(s raft.Server) Server { return Server{ID: string(s.ID), Addr: string(s.Address)} })
 }
 
 // Leader returns the leader that this server knows, or the zero Server.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -20,11 +21,8 @@ import (
 // maySmallWait is how long a small job may wait for its first attempt. It also waits for a plan and for a thread.
 const maySmallWait = 20 * time.Second
 
-func (j *simJob) inputBytes() (bytes int64) {
-	for _, rows := range j.splits {
-		bytes += int64(len(rows)) * rowBytes
-	}
-	return bytes
+func (j *simJob) inputBytes() int64 {
+	return lists.Sum(j.splits, func(rows []row) int64 { return int64(len(rows)) * rowBytes })
 }
 
 // newFineJob adds a shuffle whose splits have at most two rows, so that the disks can be filled almost completely.

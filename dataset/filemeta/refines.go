@@ -11,10 +11,7 @@ import (
 func Refines(sc *schema.Schema, kv metadata.KeyValueMetadata) bool {
 	p := pairsOf(kv)
 	a := decodeArrow(p[keyArrow])
-	if unitsOf(sc, a, decodeSpark(p[keySparkRow])) != nil {
-		return true
-	}
-	return a.known() && anyRefines(a.schema.Fields())
+	return unitsOf(sc, a, decodeSpark(p[keySparkRow])) != nil || (a.known() && anyRefines(a.schema.Fields()))
 }
 
 func anyRefines(fields []arrow.Field) bool {

@@ -41,13 +41,9 @@ func AboveValues(out string) string {
 // cannotBe reports whether an error means that a directory cannot be used for its purpose, by this process or on this
 // file system. The caller then tries another directory or method.
 func cannotBe(err error) bool {
-	for _, e := range []error{fs.ErrPermission, errors.ErrUnsupported, unix.EROFS, unix.EXDEV, unix.EBUSY, unix.EINVAL,
-		unix.EMLINK, unix.ENAMETOOLONG} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
+	causes := []error{fs.ErrPermission, errors.ErrUnsupported, unix.EROFS, unix.EXDEV, unix.EBUSY, unix.EINVAL,
+		unix.EMLINK, unix.ENAMETOOLONG}
+	return slices.ContainsFunc(causes, func(e error) bool { return errors.Is(err, e) })
 }
 
 // makeSide creates the side in the first of the places from which files can be renamed into the output.

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -184,12 +185,7 @@ func hasAllMatches(in []rows, pairs []pair, side int) bool {
 			}
 		}
 	}
-	for _, n := range partsByReference {
-		if n == len(need) {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(slices.Collect(maps.Values(partsByReference)), len(need))
 }
 
 // on returns the column of one side.

@@ -39,8 +39,7 @@ func (a *analysis) inTwoSteps(tables tableReads, constants map[string]bool) (*tw
 	}
 	partial := sqlOf(s.partial)
 	err = a.binder.run("SELECT "+partial+" AS sql, "+sqlOf(s.rest)+" AS rest, "+planOf(partial, true)+" AS plan", &row)
-	var refused *duckdb.Error
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*duckdb.Error](err); ok {
 		return nil, nil
 	}
 	if err != nil {

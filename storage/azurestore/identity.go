@@ -84,8 +84,7 @@ func (e explainAnonymous) Do(req *policy.Request) (*http.Response, error) {
 // noToken classifies the failure to get a token.
 func noToken(err error) error {
 	e := &storage.Error{Kind: storage.Denied, Err: fmt.Errorf("no access token: %w", err), Advice: identityAdvice}
-	var failed *azidentity.AuthenticationFailedError
-	if errors.As(err, &failed) && !isRefusal(failed.RawResponse) {
+	if failed, ok := errors.AsType[*azidentity.AuthenticationFailedError](err); ok && !isRefusal(failed.RawResponse) {
 		e.Kind = storage.Unavailable
 	}
 	return e

@@ -183,8 +183,7 @@ func (s *Store) explain(e *storage.Error, header http.Header) *storage.Error {
 // noToken classifies the failure to get a token. It is temporary unless the server has refused the credentials.
 func noToken(err error) error {
 	e := &storage.Error{Kind: storage.Unavailable, Err: fmt.Errorf("no access token: %w", err), Advice: loginAdvice}
-	var refused *oauth2.RetrieveError
-	if errors.As(err, &refused) && refused.Response != nil {
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refused.Response != nil {
 		switch refused.Response.StatusCode {
 		case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
 			e.Kind = storage.Denied

@@ -135,8 +135,7 @@ func refusal(resp *http.Response) *storage.Error {
 
 // missingBucket returns the error of a request that gets 404 only if the bucket does not exist.
 func missingBucket(err error) error {
-	var e *storage.Error
-	if errors.As(err, &e) && e.Kind == storage.NotFound {
+	if e, ok := errors.AsType[*storage.Error](err); ok && e.Kind == storage.NotFound {
 		e.Kind, e.Advice = storage.NoBucket, "the bucket does not exist: check its name, or create it"
 	}
 	return err

@@ -62,8 +62,7 @@ func classify(err error) error {
 	if errors.As(err, &resp) && resp.Response != nil {
 		e.Status = resp.HTTPStatusCode()
 	}
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		e.Code = api.ErrorCode()
 		e.Err = text(api)
 		e.Advice = advice[e.Code]

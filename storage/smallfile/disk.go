@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -145,10 +146,7 @@ func (d disk) touch(_ context.Context, name string, _ []byte, _ string) (string,
 }
 
 func (d disk) remove(_ context.Context, names []string) error {
-	var errs []error
-	for _, name := range names {
-		errs = append(errs, ignoreMissing(d.store.FS.Remove(name)))
-	}
+	errs := lists.Of(names, func(name string) error { return ignoreMissing(d.store.FS.Remove(name)) })
 	return errors.Join(errs...)
 }
 

@@ -214,9 +214,5 @@ func (s *Set) opened() []*entry {
 
 // Close releases all buckets. Their files must be closed before.
 func (s *Set) Close() error {
-	var errs []error
-	for _, e := range s.opened() {
-		errs = append(errs, e.close())
-	}
-	return errors.Join(errs...)
+	return errors.Join(lists.Of(s.opened(), func(e *entry) error { return e.close() })...)
 }

@@ -127,11 +127,7 @@ func partitionColumns(s *table.Snapshot) (columns []table.Field) {
 func notPartitionColumn(name string, columns []table.Field) error {
 	advice := "the table has none: remove --where"
 	if len(columns) > 0 {
-		names := make([]string, len(columns))
-		for i, c := range columns {
-			names[i] = c.Name
-		}
-		advice = "use " + model.NameSome(names)
+		advice = "use " + model.NameSome(lists.Of(columns, func(c table.Field) string { return c.Name }))
 	}
 	return model.Failf(model.ReasonUser,
 		"where: a compaction selects whole partitions, and %q is not a partition column; %s", name, advice)

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -70,10 +71,7 @@ func readTable(ctx context.Context, o Options, found []parquet.Found) (*Input, e
 	if err != nil {
 		return nil, err
 	}
-	files := make([]datafile.File, len(r.in.Files))
-	for i, f := range r.in.Files {
-		files[i] = datafile.File{Path: f.Path, Table: f.Table}
-	}
+	files := lists.Of(r.in.Files, func(f layout.File) datafile.File { return datafile.File{Path: f.Path, Table: f.Table} })
 	r.in.Table = &Table{Table: table, index: r.in.IndexByPath(),
 		deletes: table.Deletes(files, datafile.Options{FS: o.FS, Threads: runtime.GOMAXPROCS(0)})}
 	return r.in, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -219,11 +220,9 @@ func (z *zones) join(old, now string) {
 }
 
 // list returns the roots for a version of the list.
-func (z *zones) list() (roots []readlist.Root) {
-	for _, path := range slices.Sorted(maps.Keys(z.roots)) {
-		roots = append(roots, readlist.Root{Path: path, Zones: z.roots[path]})
-	}
-	return roots
+func (z *zones) list() []readlist.Root {
+	paths := slices.Sorted(maps.Keys(z.roots))
+	return lists.Of(paths, func(path string) readlist.Root { return readlist.Root{Path: path, Zones: z.roots[path]} })
 }
 
 // ZoneOf returns a function that names the zone of a file: the root of the list that contains it, or else the directory

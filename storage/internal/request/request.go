@@ -42,8 +42,7 @@ func NewClient(limit int) *http.Client {
 // WithoutURL returns the cause of a failed request. The error of package http quotes the URL, whose query may contain a
 // signature.
 func WithoutURL(err error) error {
-	var failed *url.Error
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
 		return failed.Err
 	}
 	return err
