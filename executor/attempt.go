@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
@@ -125,9 +126,7 @@ func programBytes(a model.Assignment) int64 {
 		in += a.Spec.Range.Bytes
 	}
 	for _, t := range a.Program.Tables {
-		for _, s := range t.Splits {
-			in += s.Bytes
-		}
+		in += lists.Sum(t.Splits, func(s model.Split) int64 { return s.Bytes })
 	}
 	return 2*in/scratchDenominator*scratchNumerator + scratchFloor
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -47,21 +48,18 @@ func truncate(s string, n int) string {
 
 // specBytes returns an upper bound of the size of a spec as JSON.
 func specBytes(s model.JobSpec) int {
+	itemBytes := func(text string) int { return textJSON(text) + 1 }
 	n := 1024 + textJSON(s.Name) + textJSON(s.Key) + textJSON(s.Out) + textJSON(s.Pool)
 	n += textJSON(s.Catalog) + textJSON(s.OutTable) + textJSON(s.AsOf) + textJSON(s.ExpireSnapshots)
 	n += textJSON(s.WriterTimeZone) + textJSON(s.Matching)
 	for _, in := range s.Inputs {
-		for _, path := range in {
-			n += textJSON(path) + 1
-		}
+		n += lists.Sum(in, itemBytes)
 	}
 	for _, st := range s.Stages {
 		n += 256 + textJSON(st.SQL) + textJSON(st.Exec)
 	}
 	for _, o := range append(s.ColumnOptions(), model.ColumnOption{Columns: s.Input}) {
-		for _, t := range o.Columns {
-			n += textJSON(t) + 1
-		}
+		n += lists.Sum(o.Columns, itemBytes)
 	}
 	return n
 }

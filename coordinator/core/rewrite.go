@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -190,9 +191,7 @@ func (j *job) maskedRows(n int) (rows int64) {
 			continue
 		}
 		for _, c := range j.splitOf(model.TaskID{Stage: n, Index: i}).Chunks {
-			for _, m := range c.Masks {
-				rows += m.Lost
-			}
+			rows += lists.Sum(c.Masks, func(m model.Mask) int64 { return m.Lost })
 		}
 	}
 	return rows

@@ -76,7 +76,7 @@ func categoriesOf(sc *schema.Schema, a arrowColumns, pandas pandasColumns) (out 
 }
 
 func hasDictionaries(leaf *schema.PrimitiveNode) bool {
-	return leaf.PhysicalType() != arrowparquet.Types.Boolean && !isNull(leaf) &&
+	return leaf.PhysicalType() != arrowparquet.Types.Boolean && !IsNull(leaf) &&
 		leaf.RepetitionType() != arrowparquet.Repetitions.Repeated
 }
 

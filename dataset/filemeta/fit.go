@@ -175,7 +175,7 @@ func fitColumn(want *schema.Schema, i int, from []*source, job *source) error {
 	firsts := firstLeaves(want)
 	for leaf := firsts[i]; leaf < firsts[i+1]; leaf++ {
 		a, b := old.mapping.Source(leaf), job.mapping.Source(leaf)
-		if a < 0 || b < 0 || isNull(job.schema.Column(b).SchemaNode()) {
+		if a < 0 || b < 0 || IsNull(job.schema.Column(b).SchemaNode()) {
 			continue
 		}
 		x, y := old.unit(a), job.unit(b)

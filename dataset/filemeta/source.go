@@ -57,14 +57,14 @@ func (s *source) field(name string) schema.Node {
 			i = k
 		}
 	}
-	if i < 0 || isNull(root.Field(i)) {
+	if i < 0 || IsNull(root.Field(i)) {
 		return nil
 	}
 	return root.Field(i)
 }
 
-// isNull reports whether a column has the type of columns without any value.
-func isNull(n schema.Node) bool {
+// IsNull reports whether a column has the type of columns without any value.
+func IsNull(n schema.Node) bool {
 	_, ok := n.LogicalType().(schema.NullLogicalType)
 	return ok
 }

@@ -94,7 +94,7 @@ func joinUnits(want *schema.Schema, from []*source) ([]unit, error) {
 		var first *source
 		for _, s := range from {
 			at := s.mapping.Source(leaf)
-			if at < 0 || isNull(s.schema.Column(at).SchemaNode()) {
+			if at < 0 || IsNull(s.schema.Column(at).SchemaNode()) {
 				continue
 			}
 			u := s.unit(at)

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/prune"
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -113,7 +114,7 @@ func (d *tableFiles) choose(ctx context.Context, where string) ([]*table.File, e
 		return nil, err
 	}
 	if d.job.Partitions != "" {
-		o.Select = source.InPartitions(d.job.Partitions)
+		o.Select = prune.InPartitions(d.job.Partitions)
 	}
 	now, err := output.TableOf(d.job).Snapshot(ctx, d.FS, d.job, o)
 	if err != nil {

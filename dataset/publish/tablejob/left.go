@@ -14,7 +14,8 @@ import (
 // describeLeft returns the number of the old files in the partitions that a commit has left, and a note about them.
 func (p *Plan) describeLeft(keys []string) (files int64, note string) {
 	left := lists.Set(keys)
-	dirs := lists.Filter(slices.Sorted(maps.Keys(p.Partitions)), func(dir string) bool { return left[p.Partitions[dir].Key] })
+	isLeft := func(dir string) bool { return left[p.Partitions[dir].Key] }
+	dirs := lists.Filter(slices.Sorted(maps.Keys(p.Partitions)), isLeft)
 	files = int64(lists.Count(p.Change.Removed, func(r table.Removed) bool { return left[r.Partition] }))
 	return files, publish.NoteOnLeft(p.Job, dirs, files)
 }

@@ -136,10 +136,7 @@ func fileRecord(f *logicalFile) record {
 }
 
 func mapRecord(m texts) record {
-	var entries []record
-	for _, key := range slices.Sorted(maps.Keys(m)) {
-		entries = append(entries, record{key, orNull(m[key])})
-	}
+	entries := lists.Of(slices.Sorted(maps.Keys(m)), func(key string) record { return record{key, orNull(m[key])} })
 	return record{entries}
 }
 

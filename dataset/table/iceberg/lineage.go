@@ -55,7 +55,8 @@ func (o origin) compare(other origin) int {
 }
 
 func originEntry(id int64, o origin) string {
-	parts := lists.Of([]int64{id, o.sequence, o.timeMs, o.parent}, func(n int64) string { return strconv.FormatInt(n, 36) })
+	numbers := []int64{id, o.sequence, o.timeMs, o.parent}
+	parts := lists.Of(numbers, func(n int64) string { return strconv.FormatInt(n, 36) })
 	if o.offLine {
 		parts = append(parts, offLineMark)
 	}

@@ -61,6 +61,3 @@ func renamedSelection(where *filter.Expr, text string, terms []string) (statsOf 
 		return prune.WithRows(stored)(s)
 	}
 }
-
-// InPartitions selects the files of the partitions for which a condition holds; all if it is "".
-func InPartitions(where string) table.Selector { return prune.InPartitions(where) }

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/table/orphans"
+	"github.com/sluice-engine/sluice/dataset/table/prune"
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -65,7 +66,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, t.opened.Close()) }()
-	selector := source.InPartitions(job.Partitions)
+	selector := prune.InPartitions(job.Partitions)
 	err = t.read(ctx, selector)
 	if _, scheduled := job.QuietTime(); scheduled && errors.Is(err, table.ErrNoTable) {
 		return &Selection{}, nil // the landing zone has had no files yet

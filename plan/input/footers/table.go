@@ -71,7 +71,9 @@ func readTable(ctx context.Context, o Options, found []parquet.Found) (*Input, e
 	if err != nil {
 		return nil, err
 	}
-	files := lists.Of(r.in.Files, func(f layout.File) datafile.File { return datafile.File{Path: f.Path, Table: f.Table} })
+	files := lists.Of(r.in.Files, func(f layout.File) datafile.File {
+		return datafile.File{Path: f.Path, Table: f.Table}
+	})
 	r.in.Table = &Table{Table: table, index: r.in.IndexByPath(),
 		deletes: table.Deletes(files, datafile.Options{FS: o.FS, Threads: runtime.GOMAXPROCS(0)})}
 	return r.in, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/csv"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -49,11 +50,11 @@ func JoinJSON(stored, job unify.Input) (unify.Input, error) {
 	}
 	for _, n := range unify.Fields(both.Schema) {
 		i, k := parquet.FieldIndex(stored.Schema.Root(), n.Name()), parquet.FieldIndex(job.Schema.Root(), n.Name())
-		if i < 0 || k < 0 || !isString(n) {
+		if i < 0 || k < 0 || !declared.IsText(n) {
 			continue
 		}
 		old, own := stored.Schema.Root().Field(i), job.Schema.Root().Field(k)
-		if isString(old) || (isString(own) && !isJSON(old)) {
+		if declared.IsText(old) || (declared.IsText(own) && !isJSON(old)) {
 			continue
 		}
 		raw, err := schema.NewPrimitiveNodeLogical(n.Name(), arrowparquet.Repetitions.Optional, schema.JSONLogicalType{},
@@ -67,8 +68,6 @@ func JoinJSON(stored, job unify.Input) (unify.Input, error) {
 	}
 	return both, nil
 }
-
-func isString(n schema.Node) bool { return n.LogicalType().Equals(schema.StringLogicalType{}) }
 
 func isJSON(n schema.Node) bool { return n.LogicalType().Equals(schema.JSONLogicalType{}) }
 

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
@@ -69,10 +70,8 @@ func sortedUnion(a, b []string) []string {
 
 // noteUnusedPatterns adds a note for a format of dates or timestamps that applies to no input and not to the result.
 func (j *Queries) noteUnusedPatterns() {
-	var all []*schemas.Schema
-	for _, name := range slices.Sorted(maps.Keys(j.inputs)) {
-		all = append(all, j.inputs[name].Schema)
-	}
+	names := slices.Sorted(maps.Keys(j.inputs))
+	all := lists.Of(names, func(name string) *schemas.Schema { return j.inputs[name].Schema })
 	for _, n := range schemas.PatternNotes(&j.job, append(all, j.Result.Schema)...) {
 		j.note(n)
 	}

@@ -59,7 +59,7 @@ func (t *target) noteTypes(o schemas.Options, fit *schemas.Fit, s *table.Snapsho
 // changes reports whether a leaf gets another type because the format lacks its own. to is the leaf of the table.
 // Values that only get the wider type of an existing column are no surprise, as in a directory.
 func (t *target) changes(leaf, to *schema.Column) bool {
-	if isNull(leaf) || parquet.Describe(leaf.SchemaNode()) == parquet.Describe(to.SchemaNode()) {
+	if filemeta.IsNull(leaf.SchemaNode()) || parquet.Describe(leaf.SchemaNode()) == parquet.Describe(to.SchemaNode()) {
 		return false
 	}
 	f, err := tableschema.FieldOf(leaf.SchemaNode(), t.Format)
@@ -68,11 +68,6 @@ func (t *target) changes(leaf, to *schema.Column) bool {
 	}
 	stored, err := tableschema.Job([]table.Field{f})
 	return err == nil && parquet.Describe(stored.Root().Field(0)) != parquet.Describe(leaf.SchemaNode())
-}
-
-func isNull(leaf *schema.Column) bool {
-	_, null := leaf.LogicalType().(schema.NullLogicalType)
-	return null
 }
 
 // describe returns the type of a leaf for a note.

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -106,7 +107,7 @@ func valuelessLeaves(job *compiled.Job, own *schemas.Columns) ([]bool, error) {
 		c := own.Schema.Column(leaf)
 		column := c.ColumnPath()[0]
 		switch {
-		case isNull(c):
+		case filemeta.IsNull(c.SchemaNode()):
 			empty[leaf] = true
 		case inPaths[column] || slices.Contains(typed, column) || job.Schema != "":
 			empty[leaf] = false
