@@ -85,7 +85,7 @@ func TestOnlyTheColumnsInTheFilesOfKeysAreTheKey(t *testing.T) {
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("requests/type=a/filed=1/keys.csv", "id\n1\n")
 		for _, options := range []string{" --dry-run", "", ""} { // the last job finds no row
-			s.wantSaid(s.must("delete mart --matching requests"+options), "the key is id\n", true)
+			s.wantSaid(s.must("delete mart --matching requests"+options), "selects rows by these columns: id\n", true)
 		}
 		s.write("many.ndjson", beyondTheSample(`"id":2`))
 		s.wantChanges("delete mart --matching many.ndjson", "", [4]int64{0, 0, 0, 1})

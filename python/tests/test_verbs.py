@@ -29,7 +29,8 @@ def test_verbs(tmp_path: Path, out: Path) -> None:
     receipt = sluice.repartition(landing, out, partition_by=["a,b"])
     assert (receipt.rows, receipt.partitions) == (1000, 3)
     assert sluice.verify(landing, out)
-    assert sluice.verify(landing, out, select=["id"]) and not sluice.verify(landing, out, where="id > 0")
+    assert sluice.verify(landing, out, select=["id"])
+    assert not sluice.verify(landing, out, where="id > 0")
     assert not sluice.verify(next(landing.glob("*.parquet")), out)
     assert sluice.compact(landing, target_file_size="1MiB").files == 1
     assert "nothing to do" in repr(sluice.compact(landing))
