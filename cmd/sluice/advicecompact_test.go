@@ -106,8 +106,8 @@ var _ = addAdvice(
 		s.wantData("mart", "id BIGINT", "1")
 	}},
 	advice{"a flag that verify lacks", "write the data with `sluice repartition`, which has it", func(s *scene) {
-		s.write("in/a.csv", "a,b\n1,2\n1,2,3\n")
-		s.told("verify in in --on-bad-record skip").from("write the data").followWith("in --out mart --no-shuffle --on-bad-record skip")
+		s.write("in/a.csv", "a,b\n1,2\n1,2\n")
+		s.told("verify in in --unique-by a").from("write the data").followWith("in --out mart --no-shuffle --unique-by a")
 		s.must("verify mart mart")
 		s.wantData("mart", "a BIGINT, b BIGINT", "1|2")
 	}},
