@@ -70,6 +70,9 @@ linters:
       - linters: [forbidigo]
         path: ^(cmd|bench)/|_test\.go$
         text: fmt\.Print
+      # Journals and snapshots of released versions are stored in S2, so its successor is no replacement.
+      - linters: [staticcheck]
+        text: s2\.Encode is deprecated
       # Outside tests a pause is a matter of review (backoff, polling a file).
       - linters: [forbidigo]
         path-except: _test\.go$
