@@ -83,7 +83,7 @@ func (s *sample) words() (w []string) {
 	switch {
 	case s.layout.log, s.layout.undivided:
 	case d.Quote == NoQuote:
-		say("quotes are read as ordinary characters, and stay in the values (--csv-quote)")
+		say("quotes are read as ordinary characters, and stay in the values")
 	case d.Quote != "" && d.Quote != `"`:
 		say("quote %s", d.Quote)
 	}
