@@ -139,15 +139,19 @@ func makeRun(fsys vfs.FS, temp, name string) (*run, error) {
 	if err := fsys.Mkdir(dir); err != nil {
 		return nil, err
 	}
-	lock, err := os.Create(filepath.Join(dir, lockFile))
+	// The file gets its name only when it is locked. Before that, another job would take the directory for a dead one.
+	lock, err := os.Create(filepath.Join(dir, lockFile+".new"))
 	if err != nil {
 		return nil, errors.Join(err, fsys.RemoveAll(dir))
 	}
-	r := &run{dir: dir, lock: lock}
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		return nil, errors.Join(err, r.remove(fsys))
+	err = unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	if err == nil {
+		err = os.Rename(lock.Name(), filepath.Join(dir, lockFile))
 	}
-	return r, nil
+	if err != nil {
+		return nil, errors.Join(err, lock.Close(), fsys.RemoveAll(dir))
+	}
+	return &run{dir: dir, lock: lock}, nil
 }
 
 // remove removes the directory, the lock file last: if the process dies before, other processes find the directory.
