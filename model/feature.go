@@ -101,6 +101,9 @@ const (
 	// FeatureVariants is needed to read a variant in another form than it is stored. Other executors would lose its
 	// shredded keys.
 	FeatureVariants Feature = "variants"
+	// FeatureJSONVariants is needed to make variants of JSON, and FeatureTextDates to compare text with now().
+	FeatureJSONVariants Feature = "json_variants"
+	FeatureTextDates    Feature = "text_dates"
 
 	// FeatureMasks also requires coordinators that know it, because they run and publish the tasks of a layout.Change.
 	FeatureMasks Feature = "masks"

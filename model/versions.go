@@ -224,6 +224,13 @@ var additions = []addition{
 			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
+	{
+		version: VersionScale,
+		features: map[Feature]string{
+			FeatureJSONVariants: "JSON that is added to a column of variants",
+			FeatureTextDates:    "now() and current_date in conditions on partitions of text",
+		},
+	},
 	{version: VersionScale, features: map[Feature]string{FeatureBands: "many partitions that share their shuffle blocks"}},
 	{version: VersionScale, features: map[Feature]string{FeatureSamples: "reading footers and samples for a plan"}},
 }

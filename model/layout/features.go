@@ -19,7 +19,7 @@ func Features(j *Job) []model.Feature {
 		found[model.FeatureMasks] = true
 		found.ofConf(&j.Change.Conf)
 		found.ofSplits(j.Change.Splits)
-		for _, f := range []model.Feature{model.FeatureTextCasts, model.FeatureNow} {
+		for _, f := range []model.Feature{model.FeatureTextCasts, model.FeatureNow, model.FeatureTextDates} {
 			if s := j.Change.Search; s != nil && slices.Contains(s.Features, f) {
 				found[f] = true // the check of the new files repeats the search
 			}
