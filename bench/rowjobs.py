@@ -1,4 +1,4 @@
-"""The data and the jobs of rows.py: a deduplication, two upserts and two deletes, for Sluice and for its peers."""
+"""The data and the jobs of rows.py: a deduplication, upserts, a change feed and deletes, for Sluice and for its peers."""
 
 from __future__ import annotations
 
@@ -38,6 +38,15 @@ class Job(NamedTuple):
     in_table: bool = True  # `out` is a copy of the Delta table before the job
 
 
+def with_changes(rows: pa.Table, random: np.random.Generator) -> pa.Table:
+    """Returns 1,000 of some rows as a feed. A fifth of them are deletes, and a fifth have new keys."""
+    rows = rows.take(np.sort(random.choice(len(rows), min(1000, len(rows)), replace=False)))
+    marks = pa.array(random.choice(["D", "I", "U", "U", "U"], len(rows)))
+    at = rows.schema.get_field_index(KEY)
+    keys = pc.if_else(pc.equal(marks, "I"), pc.utf8_reverse(rows[KEY]), rows[KEY])
+    return rows.set_column(at, rows.field(at), keys).append_column("Op", marks)
+
+
 def make_data(sluice: str, rows: int) -> None:
     """Writes events, a Delta table of them with a partition for each hour, and batches of changes."""
     subprocess.run([sluice, "gen", "events", "--out", "events", "--rows", str(rows), "--progress", "none"], check=True,
@@ -61,6 +70,7 @@ def make_data(sluice: str, rows: int) -> None:
                                   partition_by=["hour"], writer_properties=deltalake.WriterProperties(compression="SNAPPY"))
     pq.write_table(with_hour(newer(files, 0.01)), "scattered.parquet")
     pq.write_table(with_hour(newer(files[-10:], 0.2)), "recent.parquet")
+    pq.write_table(with_changes(with_hour(newer(files, 0.01)), random), "feed.parquet")
     duckdb.sql(f"copy (from (select distinct user_id from {EVENTS} where user_id is not null) "
                "order by hash(user_id) limit 100) to 'people.csv'")
 
@@ -102,6 +112,23 @@ merge.when_matched_update_all('s.{VERSION} >= t.{VERSION}').when_not_matched_ins
                peers, NEWEST.format(f"read_parquet([{EVENTS}, '{batch}'])"), bar)
 
 
+def feed() -> Job:
+    def merge(on: str, streamed: bool) -> Peer:
+        return Peer("deltalake", DELTALAKE, f"""
+merge = deltalake.DeltaTable('out').merge(pq.read_table('feed.parquet'), '{on}', 's', 't', writer_properties=snappy,
+                                          streamed_exec={streamed})
+merge = merge.when_matched_delete('''s."Op" = 'D' and s.{VERSION} >= t.{VERSION}''')
+merge = merge.when_matched_update_all('s.{VERSION} >= t.{VERSION}', except_cols=['Op'])
+merge.when_not_matched_insert_all('''s."Op" <> 'D' ''', except_cols=['Op']).execute()""")
+
+    peers = {"deltalake": merge(f"t.{KEY} = s.{KEY}", True),
+             "deltalake, by partition": merge(f"t.{KEY} = s.{KEY} and t.hour = s.hour", False)}
+    newest = NEWEST.format(f"read_parquet([{EVENTS}, 'feed.parquet'])")
+    return Job(["repartition", "feed.parquet", "--out", "out", "--mode", "upsert", "--unique-by", KEY, "--newest-by", VERSION,
+                "--delete-where", "Op = 'D'", "--select", "* exclude (Op)"], peers,
+               f"from ({newest}) anti join (from 'feed.parquet' where Op = 'D') using ({KEY})", 2)
+
+
 def delete(flags: list[str], condition: str) -> Job:
     peer = Peer("deltalake", DELTALAKE, f"deltalake.DeltaTable('out').delete({condition!r}, writer_properties=snappy)")
     return Job(["delete", "out", *flags], {"deltalake": peer}, f"from {EVENTS} where ({condition}) is not true", 1.6)
@@ -112,4 +139,5 @@ def jobs() -> dict[str, Job]:
     old = f"ts < '{CUTOFF}Z'"
     return {"dedupe": deduplication(), "scattered": upsert("scattered.parquet", 2), "recent": upsert("recent.parquet", 1.2),
             "named": upsert("recent.parquet", 1.2, f"hour,{KEY}"),  # as for deltalite, only this partition is searched
+            "feed": feed(),
             "people": delete(["--matching", "people.csv"], f"user_id in ({people})"), "old": delete(["--where", old], old)}

@@ -73,7 +73,7 @@ def compare(name: str, job: Job, options: argparse.Namespace) -> Iterator[list[o
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("jobs", nargs="*", metavar="JOB", help="some of: dedupe, scattered, recent, named, people, old")
+    parser.add_argument("jobs", nargs="*", metavar="JOB", help="some of: dedupe, scattered, recent, named, feed, people, old")
     parser.add_argument("--rows", type=int, default=2_000_000)
     parser.add_argument("--pairs", type=int, default=5, help="runs of each engine")
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), type=os.path.abspath)
@@ -81,7 +81,7 @@ def main() -> None:
     options = parser.parse_args()
     os.environ.update(POLARS_MAX_THREADS="2", TOKIO_WORKER_THREADS="2", OMP_NUM_THREADS="2")
     work = Path(options.work, f"rows-{options.rows}")
-    if not (work / "people.csv").exists():  # it is written last
+    if not all((work / name).exists() for name in ("feed.parquet", "people.csv")):  # they are written last
         shutil.rmtree(work, ignore_errors=True)
         work.mkdir(parents=True)
         os.chdir(work)

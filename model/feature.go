@@ -107,4 +107,6 @@ const (
 
 	// FeatureMasks also requires coordinators that know it, because they run and publish the tasks of a layout.Change.
 	FeatureMasks Feature = "masks"
+	// FeatureFeedDeletes is needed for Reading.Deletes and TableWriting.HasDeletes.
+	FeatureFeedDeletes Feature = "feed_deletes"
 )

@@ -201,6 +201,8 @@ type JobSpec struct {
 	// rows to read, such as "type = 'x' and ts >= '2024-01-01'"; empty means all
 	Where     string    `json:"where,omitempty"`
 	OnBadFile OnBadFile `json:"on_bad_file,omitempty"`
+	// Limit is the number of rows after which the job ends; 0 means all rows.
+	Limit int64 `json:"limit,omitempty"`
 	// PlainFiles reads all files of a table, such as one of Delta or Iceberg, without its log.
 	PlainFiles bool `json:"plain_files,omitempty"`
 
@@ -237,6 +239,9 @@ type JobSpec struct {
 	// the first of equal ones.
 	UniqueBy []string `json:"unique_by,omitempty"`
 	NewestBy []string `json:"newest_by,omitempty"`
+	// DeleteWhere is a condition for the rows of an upsert that are deletes, such as "Op = 'D'". Such a row competes for
+	// its key like any other. If it wins, the key has no row afterwards.
+	DeleteWhere string `json:"delete_where,omitempty"`
 	// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
 	Matching string `json:"matching,omitempty"`
 	// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is

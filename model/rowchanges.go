@@ -12,6 +12,10 @@ type RowChanges struct {
 	Superseded int64 `json:"superseded"`
 	// Removed are the stored rows that no row replaces.
 	Removed int64 `json:"removed"`
+	// Deleted and Unmatched are the rows of JobSpec.DeleteWhere that win their key, with and without a stored row. The
+	// rows that they delete count as Removed.
+	Deleted   int64 `json:"deleted,omitempty"`
+	Unmatched int64 `json:"unmatched,omitempty"`
 	// Ties is the number of keys of which a compaction keeps any one of several equally new rows.
 	Ties int64 `json:"ties,omitempty"`
 
@@ -28,6 +32,19 @@ type RowChanges struct {
 
 // RowsOut returns the number of rows in the new files.
 func (c *RowChanges) RowsOut() int64 { return c.Inserted + c.Replaced + c.RewrittenRows }
+
+// LeftOut returns the number of rows of the input that are not written.
+func (c *RowChanges) LeftOut() int64 { return c.Superseded + c.Deleted + c.Unmatched }
+
+// FeedDeletes tells a search which of the new rows of an upsert are deletes.
+type FeedDeletes struct {
+	// Where is JobSpec.DeleteWhere with the names of JobConf.InputSchema.
+	Where string `json:"where"`
+	// Required are the columns in which only a delete may be null.
+	Required []string `json:"required,omitempty"`
+	// Unmarked are the sorted paths of the files that lack the columns of Where, if Where is true for nulls.
+	Unmarked []string `json:"unmarked,omitempty"`
+}
 
 // Evidence is what a delete has found in its new files before the commit: no row matches, and Before is the sum of
 // After and Removed.

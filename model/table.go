@@ -145,6 +145,9 @@ type TableWriting struct {
 	Hashed *HashedPaths `json:"hashed,omitempty"`
 	// Lengths are the limits for texts in new rows.
 	Lengths []LeafLength `json:"lengths,omitempty"`
+	// HasDeletes lets new rows be null in required top-level columns, where they are then read as zeros. The search has
+	// shown that these rows are deletes, so masks leave them out.
+	HasDeletes bool `json:"has_deletes,omitempty"`
 	// BloomFilters are those that the table specifies, in addition to JobSpec.BloomFilter. GroupRows is its limit for the
 	// rows of a row group, or 0. StatedGroupBytes reports that it specifies their size. Executors that ignore these write
 	// the same rows, so they need no feature.

@@ -173,6 +173,8 @@ type Reading struct {
 	FromTable *TableReading `json:"from_table,omitempty"`
 	// Declared is Forms.Declared as JSON for the files of the dataset that the job writes again.
 	Declared []byte `json:"declared,omitempty"`
+	// Deletes is set only for the search among the new rows of an upsert. Tasks get masks instead.
+	Deletes *FeedDeletes `json:"deletes,omitempty"`
 }
 
 // Writing specifies the output files.

@@ -95,6 +95,10 @@ func (s *JobSpec) validateUnique(bad func(field, format string, a ...any)) {
 func (s *JobSpec) validateRowChanges(bad func(field, format string, a ...any)) {
 	s.validateDelete(bad)
 	s.validateUnique(bad)
+	if s.DeleteWhere != "" && !s.Upserts() {
+		bad("delete_where", "this option marks the deletes among the rows of an upsert, so it needs --mode upsert and "+
+			"--unique-by; to remove stored rows by a condition, use `sluice delete --where`")
+	}
 	if !s.ChangesRows() {
 		return
 	}

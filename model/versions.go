@@ -232,6 +232,9 @@ var additions = []addition{
 		},
 	},
 	{version: VersionScale, features: map[Feature]string{FeatureBands: "many partitions that share their shuffle blocks"}},
+	{version: VersionScale, exclusive: "limit"},
+	{version: VersionScale, exclusive: "delete_where",
+		features: map[Feature]string{FeatureFeedDeletes: "deletes in an upsert (--delete-where)"}},
 	{version: VersionScale, features: map[Feature]string{FeatureSamples: "reading footers and samples for a plan"}},
 }
 

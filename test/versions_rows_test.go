@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -53,4 +54,24 @@ func TestAReleaseDoesNotReadAHashedPartitionAgain(t *testing.T) {
 			t.Errorf("want a refusal\n%s", r)
 		}
 	}
+}
+
+// TestAFeedWithTheLastRelease requires that a released process neither stores a delete nor keeps the deleted row.
+func TestAFeedWithTheLastRelease(t *testing.T) {
+	t.Parallel()
+	dir, old := t.TempDir(), released.Program(t, "..", released.All[len(released.All)-1])
+	for name, text := range map[string]string{"load.csv": "id,Op\n1,I\n2,I\n", "feed.csv": "id,Op\n1,D\n3,I\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	mustSluice(t, "repartition", dir+"/load.csv", "--out", dir+"/out")
+	job := []string{"repartition", dir + "/feed.csv", "--out", dir + "/out", "--mode", "upsert", "--unique-by", "id",
+		"--delete-where", "Op = 'D'", "--coordinator"}
+	r := sluice(t, append(job, startVersions(t, old, program))...)
+	if r.mustExit(t, 2); !strings.Contains(r.stderr, "does not know --delete-where") {
+		t.Errorf("want a message that names the option\n%s", r)
+	}
+	mustSluice(t, append(job, startVersions(t, program, old))...)
+	compareRows(t, "the output", filesOf(t, dir+"/out"), duckRows(t, "FROM (VALUES (2, 'I'), (3, 'I'))"))
 }

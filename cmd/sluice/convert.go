@@ -17,7 +17,7 @@ var ofDirectories = []string{"single-file", "out-table", "partition-by", "by", "
 	"file-name", "file-buckets", "spark-table", "write-partition-columns", "initial-partition-num", "min-partition-size",
 	"buckets", "max-partition-values", "assume-safe-writers", "will-regenerate-manifest", "writers-per-task", "key",
 	"refill", "pool", "replicas", "every", "compact", "compact-after", "compact-busy", "expire-snapshots", "clean-log",
-	"unify", "wait"}
+	"unify", "wait", "delete-where"}
 
 // placeholder matches a part of a name that is meant to differ for each file, such as {name} or *.
 var placeholder = lazy.Regexp(`\{[^/]*\}|\*`)

@@ -95,7 +95,7 @@ var drawnOptions = [][]string{{
 	"--where id > 1", "--select id,k", "--select id,k,v as w,ts", "--merge-schema", "--on-bad-file skip", "--unique-by id",
 	"--verify content", "--format csv", "--format delta", "--file-name f-{task}-{file}", "--exclude k=b",
 	"--by id --n 2 --spark-table t", "--file-buckets keep", "--no-fsync", "--type v=string",
-	"--file-name-column file", "--execution staged",
+	"--file-name-column file", "--execution staged", "--mode upsert --unique-by id --delete-where k = 'a'",
 }, {
 	"--n 2", "--by id --rebalance", "--by id --initial-partition-num 2 --min-partition-size 1KiB", "--range-by id",
 	"--cluster-by id,v", "--no-shuffle", "--sort-within ts desc", "--shuffle-rows 1", "--name other",

@@ -130,8 +130,11 @@ func (j *jobFlags) given(fs *pflag.FlagSet, out *job) {
 	})
 }
 
-// emptyCondition is the refusal of an empty replace_where, which is often a variable that is not set.
-const emptyCondition = "is empty, so an overwrite would replace the whole dataset: give a condition, such as day = 5"
+// emptyConditions has the refusals of empty options, which are often variables that are not set.
+var emptyConditions = map[string]string{
+	"replace_where": "is empty, so an overwrite would replace the whole dataset: give a condition, such as day = 5",
+	"delete_where":  "is empty, so the deletes would be stored as rows: give a condition, such as Op = 'D'",
+}
 
 // check sets the defaults and returns an error for each invalid value.
 func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
@@ -142,8 +145,11 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	if c.Flags().Changed("key") && strings.TrimSpace(j.flags.Key) == "" {
 		return job{}, usagef("--key is empty, so a repeated job would add its rows again: give a key, or remove --key")
 	}
-	if c.Flags().Changed("replace-where") && strings.TrimSpace(j.flags.ReplaceWhere) == "" {
-		return job{}, usagef("--replace-where %s", emptyCondition)
+	for key, refusal := range emptyConditions {
+		f := c.Flags().Lookup(strings.ReplaceAll(key, "_", "-"))
+		if f != nil && f.Changed && strings.TrimSpace(f.Value.String()) == "" {
+			return job{}, usagef("--%s %s", f.Name, refusal)
+		}
 	}
 	var err error
 	if out.JobSpec, err = out.WithPaths(func(_, path string) (string, error) { return inHome(path) }); err != nil {

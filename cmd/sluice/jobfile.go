@@ -142,8 +142,8 @@ func setKey(key string, field reflect.Value, raw json.RawMessage) error {
 	if key == "key" && strings.TrimSpace(field.String()) == "" {
 		return errors.New("it is empty, so a repeated job would add its rows again: give a key, or remove this line")
 	}
-	if key == "replace_where" && strings.TrimSpace(field.String()) == "" {
-		return errors.New("it " + emptyCondition)
+	if refusal, ok := emptyConditions[key]; ok && strings.TrimSpace(field.String()) == "" {
+		return errors.New("it " + refusal)
 	}
 	// In a JobSpec 0 means the default, which is not what a 0 in the file means.
 	if isTooSmall(key, field) {

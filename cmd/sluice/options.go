@@ -94,6 +94,8 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.bindUnique(c,
 		"remove duplicates: keep one row for each value of `COLUMNS`, across all partitions; '*' compares whole rows. An append skips keys that the output already has, while --mode upsert replaces their rows",
 		"the last row in the input is kept")
+	j.option(c, sectionFiles, "delete_where",
+		"with --mode upsert: input rows that meet `CONDITION` are deletes, such as \"Op = 'D'\". If such a row wins its key, the key has no row afterwards")
 	j.option(c, sectionFiles, "mode",
 		"`MODE`: what to do if the output already has data: error (default), append, upsert (insert or replace rows by --unique-by), overwrite (replace all old data, even with --where), overwrite_partitions (replace every partition that gets a new row) or ignore (do nothing)", model.Modes...)
 	j.option(c, sectionFiles, "replace_where", replaceWhereHelp)

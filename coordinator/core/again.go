@@ -142,7 +142,7 @@ func (j *job) hasKeyInOutput() bool {
 // hadNoRows reports whether the job has ended because of an input without rows, for which it stores no key.
 func (j *job) hadNoRows() bool {
 	r := j.Receipt
-	if r == nil || (r.Changes != nil && r.Changes.Superseded > 0 && j.KeyMarker != "") {
+	if r == nil || (r.Changes != nil && r.Changes.LeftOut() > 0 && j.KeyMarker != "") {
 		return false
 	}
 	return r.RowsIn+r.RowsOut == 0 && !j.Repeated && !model.OlderRepetition(r.Nothing)

@@ -239,5 +239,5 @@ func (j *job) changes() *model.RowChanges {
 	return &rows
 }
 
-// supersedes reports whether the job leaves out rows of its input because other rows win.
-func (j *job) supersedes() bool { return j.Change != nil && j.Change.Rows.Superseded > 0 }
+// supersedes reports whether the job leaves out rows of its input because other rows win, or as deletes.
+func (j *job) supersedes() bool { return j.Change != nil && j.Change.Rows.LeftOut() > 0 }

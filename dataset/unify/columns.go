@@ -2,6 +2,7 @@ package unify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -116,6 +117,33 @@ func Add(sc *schema.Schema, more schema.FieldList) (*schema.Schema, error) {
 		fields = append(fields, n)
 	}
 	return newSchema(sc, append(fields, more...))
+}
+
+// RequiredColumns returns the top-level columns that cannot be null.
+func RequiredColumns(sc *schema.Schema) (names []string) {
+	for _, n := range Fields(sc) {
+		if n.RepetitionType() == parquet.Repetitions.Required {
+			names = append(names, n.Name())
+		}
+	}
+	return names
+}
+
+// WithOptional returns a schema in which some top-level columns can be null.
+func WithOptional(sc *schema.Schema, names []string) (*schema.Schema, error) {
+	var fields schema.FieldList
+	for _, n := range Fields(sc) {
+		repetition := n.RepetitionType()
+		if repetition == parquet.Repetitions.Required && slices.Contains(names, n.Name()) {
+			repetition = parquet.Repetitions.Optional
+		}
+		n, err := Copy(n, repetition)
+		if err != nil {
+			return nil, err
+		}
+		fields = append(fields, n)
+	}
+	return newSchema(sc, fields)
 }
 
 func newSchema(like *schema.Schema, fields schema.FieldList) (*schema.Schema, error) {

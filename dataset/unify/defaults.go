@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -18,6 +19,7 @@ func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name stri
 		return nil
 	}
 	m.omit(want, to.Omitted)
+	m.hasDeletes = to.HasDeletes
 	for i := range m.leaves {
 		l := &m.leaves[i]
 		if l.lacked == nil || l.constant != nil {
@@ -28,6 +30,10 @@ func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name stri
 		case at >= 0 && l.lacked == l.column.SchemaNode() && !l.nullInPath:
 			if err := l.setDefault(to.Defaults[at].Value); err != nil {
 				return model.Failf(model.ReasonInput, "%s: %w", name, err)
+			}
+		case to.HasDeletes && l.lacked == want.ColumnRoot(i):
+			if l.column.MaxDefinitionLevel() == 0 {
+				l.constant = make([]byte, vector.Width(l.column))
 			}
 		case l.lacked.RepetitionType() == parquet.Repetitions.Required:
 			return model.Failf(model.ReasonInput,

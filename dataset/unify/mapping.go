@@ -47,6 +47,8 @@ type Mapping struct {
 	otherCase bool
 	// maxLengths has the most characters of the values in some leaves.
 	maxLengths map[int]int
+	// hasDeletes is that of model.TableWriting.
+	hasDeletes bool
 	// replaced refers to leaves that follow those of the wanted schema.
 	replaced []Replaced
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/formats/declared"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
@@ -26,7 +27,7 @@ func (m *Mapping) reader(leaf int, rows int64, old Reader) *leafReader {
 	r.rowsLeft = rows
 	r.madeOf = 0
 	r.row = -1
-	r.dataset = m.Dataset
+	r.dataset, r.hasDeletes = m.Dataset, m.hasDeletes
 	r.maxLength, r.limited = m.maxLengths[leaf]
 	return r
 }
@@ -73,6 +74,8 @@ type leafReader struct {
 	// maxLength is the most characters of a value, if limited is set.
 	maxLength int
 	limited   bool
+	// hasDeletes is that of the mapping.
+	hasDeletes bool
 
 	out        vector.Vector
 	def, rep   []uint8
@@ -202,7 +205,8 @@ func (r *leafReader) HeldBytes() int64 {
 func (r *leafReader) checkRequired(v *vector.Vector) error {
 	for _, level := range r.leaf.refused {
 		slot := slices.Index(v.Def, level)
-		if slot < 0 {
+		if slot < 0 || (r.hasDeletes && level == 0 &&
+			declared.Top(v.Leaf.SchemaNode()).RepetitionType() == parquet.Repetitions.Optional) {
 			continue
 		}
 		row := slot

@@ -117,6 +117,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.ToTable != nil && len(c.ToTable.Lengths) > 0 {
 		found[model.FeatureTextLengths] = true
 	}
+	if c.Deletes != nil || (c.ToTable != nil && c.ToTable.HasDeletes) {
+		found[model.FeatureFeedDeletes] = true
+	}
 	if len(c.Encryption()) > 0 {
 		found[model.FeatureEncryption] = true
 	}

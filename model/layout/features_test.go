@@ -118,6 +118,15 @@ var decisions = map[string]decision{
 	"Mode=upsert":          ignored(planned),
 	"Mode=delete":          ignored(planned),
 
+	"JobSpec.Limit": ignored(planned),
+
+	"JobSpec.DeleteWhere":     ignored(planned),
+	"JobConf.Deletes":         needs(model.FeatureFeedDeletes),
+	"TableWriting.HasDeletes": needs(model.FeatureFeedDeletes),
+	"FeedDeletes.Where":       ignored("it is a part of JobConf.Deletes, which needs a feature"),
+	"FeedDeletes.Required":    ignored("it is a part of JobConf.Deletes, which needs a feature"),
+	"FeedDeletes.Unmarked":    ignored("it is a part of JobConf.Deletes, which needs a feature"),
+
 	"JobConf.SlicesAll": needs(model.FeatureSlices),
 	"ReduceRange.From":  ignored("only a job with JobConf.SlicesAll has it"),
 	"ReduceRange.To":    ignored("only a job with JobConf.SlicesAll has it"),

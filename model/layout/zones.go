@@ -17,7 +17,7 @@ func Zones(c *model.JobConf) (names []string) {
 		part, _ := model.ParseTimePart(text)
 		names = append(names, part.Zone)
 	}
-	for _, where := range []string{c.Where, c.Spec.Where, c.Spec.ReplaceWhere} {
+	for _, where := range []string{c.Where, c.Spec.Where, c.Spec.ReplaceWhere, c.Spec.DeleteWhere} {
 		for _, match := range timeWithZone().FindAllStringSubmatch(where, -1) {
 			names = append(names, match[1])
 		}

@@ -116,6 +116,8 @@ func addChanges(a, b *model.RowChanges) *model.RowChanges {
 	sum.Replaced += b.Replaced
 	sum.Superseded += b.Superseded
 	sum.Removed += b.Removed
+	sum.Deleted += b.Deleted
+	sum.Unmatched += b.Unmatched
 	sum.Ties += b.Ties
 	sum.RewrittenFiles += b.RewrittenFiles
 	sum.RewrittenBytes += b.RewrittenBytes

@@ -242,15 +242,13 @@ func receiptFacts(r *history.Record) (facts []figure) {
 
 // changedRows describes the counts of a job that changes rows.
 func changedRows(s *model.JobSpec, c *model.RowChanges) string {
-	removed := units.Count(c.Removed) + " removed"
 	if s.Basic().Mode == model.ModeCompact { // it has no new rows
-		return removed
+		return units.Count(c.Removed) + " removed"
 	}
 	if s.Mode != model.ModeUpsert {
 		return fmt.Sprintf("%s kept, %s removed", units.Count(c.Inserted), units.Counted(c.Superseded, "duplicate"))
 	}
-	return fmt.Sprintf("%s inserted, %s replaced, %s skipped as duplicate or outdated, %s", units.Count(c.Inserted),
-		units.Count(c.Replaced), units.Count(c.Superseded), removed)
+	return units.Upserted(c)
 }
 
 // remarks returns the notes of the receipt, and what the job has left out.

@@ -24,7 +24,7 @@ func At(spec model.JobSpec, now time.Time) (Job, error) {
 	}
 	where, errWhere := filter.FixTimes(spec.Where, now)
 	replaced, errReplaced := filter.FixTimes(spec.ReplaceWhere, now)
-	if err := errors.Join(errWhere, errReplaced); err != nil {
+	if err := errors.Join(errWhere, errReplaced, checkDeleteWhere(spec.DeleteWhere)); err != nil {
 		return Job{}, err
 	}
 	if spec.New && where != spec.Where {
@@ -75,6 +75,9 @@ func compile(spec model.JobSpec) Job {
 		j.From = Queries
 	case spec.New:
 		j.From = NewFiles
+	}
+	if j.DeleteWhere != "" && !j.MergeSchema { // a first load lacks the marks, and a file of deletes the values
+		j = j.WithMergedSchemas()
 	}
 	if j.InPlace() && j.Rule != RemoveMatches { // the --where of a compaction drops no row
 		j.Partitions, j.Where = j.Where, ""

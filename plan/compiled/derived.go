@@ -67,6 +67,7 @@ func (j *Job) ForRevision() Job {
 	s.Again, s.AllowLoss = false, false
 	s.KeepOptions = false
 	s.UniqueBy, s.NewestBy = nil, nil
+	s.DeleteWhere = ""
 	s.Changed, s.Duplicates = "", ""
 	s.Settle, s.OnBadFile = "", ""
 	s.Widen, s.Where = false, ""
@@ -78,6 +79,7 @@ func (j *Job) ForRevision() Job {
 func (j *Job) AsOverwrite() Job {
 	spec := j.Spec().WithoutSchedule()
 	spec.Widen, spec.Mode = false, model.ModeOverwrite
+	spec.DeleteWhere = ""
 	return compile(spec)
 }
 

@@ -74,6 +74,7 @@ const (
 type Rows struct {
 	Rule                       Rule
 	Where, Matching            string
+	DeleteWhere                string
 	Select, UniqueBy, NewestBy []string
 	OnBadRecord                model.OnBadRecord
 }

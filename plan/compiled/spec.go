@@ -44,6 +44,7 @@ func (j *Job) copyOptions(s *model.JobSpec) {
 	s.Select = j.Select
 	s.UniqueBy = j.UniqueBy
 	s.NewestBy = j.NewestBy
+	s.DeleteWhere = j.DeleteWhere
 	s.Matching = j.Matching
 	s.OnBadRecord = j.OnBadRecord
 

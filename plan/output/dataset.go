@@ -44,7 +44,7 @@ func Dataset(ctx context.Context, fsys vfs.FS, job *compiled.Job) (o survey.Outp
 	var files []parquet.Found
 	if o.Dataset != nil {
 		files = o.Dataset.Files
-		o.Dataset.Widen = job.Widen
+		o.Dataset.Widen, o.Dataset.HasDeletes = job.Widen, job.DeleteWhere != ""
 		o.Notes = append(o.Notes, o.Dataset.Notes...)
 		o.Footers = footers.OfDataset(fsys, *job, o.Dataset)
 	}

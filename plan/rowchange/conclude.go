@@ -27,12 +27,16 @@ func (p *planner) concludeInput() {
 	c, r := &p.result.Rows, &p.result
 	// Only a read list lets a later job read the same input again. A job with --new also starts one for an output that
 	// has other rows.
-	r.Supersedes = p.job.From == compiled.NewFiles || (listing.ReplacesInput(p.job) && c.Superseded > 0)
+	r.Supersedes = p.job.From == compiled.NewFiles || (listing.ReplacesInput(p.job) && c.LeftOut() > 0)
 	recordsInput := p.job.From == compiled.NewFiles || p.job.Once
 	if p.job.Replaces == compiled.ReplaceNothing && c.RowsOut() == 0 && len(r.Losing) == 0 && !recordsInput {
-		p.result.Nothing = "the input has no rows"
-		if c.Superseded > 0 {
-			p.result.Nothing = "a stored row wins against each row of the input"
+		switch {
+		case c.Unmatched > 0:
+			r.Nothing = "the rows that the input deletes are not stored, and it has none to add"
+		case c.Superseded > 0:
+			r.Nothing = "a stored row wins against each row of the input"
+		default:
+			r.Nothing = "the input has no rows"
 		}
 	}
 }

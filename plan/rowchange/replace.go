@@ -160,10 +160,9 @@ func (p *planner) replace(ctx context.Context, d dataset, found *stored, results
 // checkSums compares the counts of the search with its bitmaps.
 func (p *planner) checkSums() error {
 	stored := lists.Sum(p.result.Losing, func(f layout.OldFile) int64 { return f.Lost })
-	if c := &p.result.Rows; stored != c.Replaced+c.Removed || p.maskedInput != c.Superseded {
+	if c := &p.result.Rows; stored != c.Replaced+c.Removed || p.maskedInput != c.LeftOut() {
 		return model.Failf(model.ReasonInternal, "the search has marked %d stored and %d new rows, but counts %d "+
-			"replaced, %d removed and %d superseded ones", stored, p.maskedInput, c.Replaced, c.Removed,
-			c.Superseded)
+			"replaced, %d removed and %d unwritten ones", stored, p.maskedInput, c.Replaced, c.Removed, c.LeftOut())
 	}
 	return nil
 }

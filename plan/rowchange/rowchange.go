@@ -234,6 +234,7 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 // that get other types are not among them: their rows are stored ones.
 func rowsOf(s *survey.Survey) (losers.Rows, error) {
 	conf, err := s.Conf(model.ExecutionStaged)
+	conf.Deletes = s.Deletes
 	chunks := slices.DeleteFunc(losers.ChunksOf(s.Files()), func(c model.SplitChunk) bool { return c.Rewritten })
 	slices.SortStableFunc(chunks, func(a, b model.SplitChunk) int { return s.InputOf[a.Path] - s.InputOf[b.Path] })
 	return losers.Rows{Conf: &conf, Chunks: chunks}, err

@@ -55,7 +55,9 @@ func (p *planner) warnOfResent(input []model.SplitChunk, result *losers.Result) 
 	var names []string
 	resent := p.survey.Landing.Resent()
 	for i := range input {
-		if rows, lost := result.New[i].Count(); lost < rows && resent[input[i].Path] {
+		rows, lost := result.New[i].Count()
+		mayDelete := result.Counts.Deleted > 0 && result.New[i].Decides && len(p.job.NewestBy) == 0
+		if (lost < rows || mayDelete) && resent[input[i].Path] {
 			names = append(names, input[i].Path)
 		}
 	}

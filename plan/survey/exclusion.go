@@ -16,10 +16,11 @@ import (
 func (r *Request) keptColumns(in *footers.Input) (kept []string, _ error) {
 	columns, renames := columnsOf(in), r.Job.Renames()
 	excluded := lists.Of(r.Job.ExcludedColumns(), renames.Of)
-	// A misspelled name would publish what was to be left out. Only the later files of a feed may lack the column.
+	// A misspelled name would publish what was to be left out. Only the later files of a feed may lack the column,
+	// and a first load the marks of deletes.
 	mayLack := r.OneOfMany || (r.Job.From == compiled.NewFiles && r.Output.Dataset != nil)
 	for i, name := range excluded {
-		if !mayLack && !slices.Contains(columns, name) {
+		if !mayLack && !slices.Contains(columns, name) && !slices.Contains(r.Job.MarkColumns(), name) {
 			return nil, model.Failf(model.ReasonUser, "select: %w",
 				parquet.NoColumn(lists.Of(columns, renames.Stored), r.Job.ExcludedColumns()[i]))
 		}

@@ -59,7 +59,8 @@ func (l Lacked) notes() model.Notes {
 // checkBatch refuses an input file of an upsert that lacks a column of the dataset, because its rows would erase the
 // stored values. It returns the columns for which the job permits that. Any job with a key needs the columns of
 // this key. stated are the values of the option type that the job itself has.
-func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []string) (Lacked, error) {
+func checkBatch(ctx context.Context, r *Request, s *Survey, stated []string) (Lacked, error) {
+	sc := s.Schema
 	if len(r.Job.UniqueBy) == 0 || sc.Dataset == nil || r.Job.Replaces != compiled.ReplaceNothing {
 		return nil, nil
 	}
@@ -71,6 +72,9 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 		}
 		if lacked[i], err = lackedColumns(ctx, r, sc, needed, i); err == nil {
 			lacked[i], err = withoutValueless(ctx, r, sc.Dataset, lacked[i])
+		}
+		if err == nil {
+			lacked[i], err = s.unlessDeletes(ctx, i, lacked[i])
 		}
 		return err
 	})
@@ -99,10 +103,15 @@ func neededColumns(job *compiled.Job, sc *schemas.Schema) []string {
 	d := sc.Dataset
 	computed := slices.Concat(model.DirectoryColumns(sc.Derived), model.DirectoryColumns(sc.TimeParts),
 		[]string{model.RescuedColumn})
+	for _, name := range job.MarkColumns() { // a first load has no marks
+		if n := d.Column(name); n != nil && !slices.Contains(job.UniqueBy, n.Name()) {
+			computed = append(computed, n.Name())
+		}
+	}
 	inDirectories := slices.DeleteFunc(d.DirectoryNames(), func(name string) bool {
 		return d.Column(name) != nil || !slices.Contains(job.PartitionBy, name)
 	})
-	erases := job.Rule == compiled.NewestWins && (d.HasFiles() || d.IsTable())
+	erases := job.Rule == compiled.NewestWins && (d.HasFiles() || d.IsTable() || job.DeleteWhere != "")
 	return slices.DeleteFunc(slices.Concat(parquet.ColumnNames(d.Schema), inDirectories), func(name string) bool {
 		return slices.Contains(computed, name) || (!erases && !slices.Contains(job.UniqueBy, name))
 	})

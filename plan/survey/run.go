@@ -104,7 +104,10 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if s, err = v.withCategories(ctx, s); err != nil {
 		return nil, err
 	}
-	lacked, err := checkBatch(ctx, r, s.Schema, v.Job.Types)
+	if s.Deletes, err = deletesOf(ctx, r, s); err != nil {
+		return nil, err
+	}
+	lacked, err := checkBatch(ctx, r, s, v.Job.Types)
 	if err != nil || r.OneOfMany {
 		return s, err
 	}

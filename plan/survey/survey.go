@@ -102,6 +102,8 @@ type Survey struct {
 	InputOf map[string]int
 	// Lacked is set for an upsert.
 	Lacked Lacked
+	// Deletes is set for an upsert whose input can have deletes.
+	Deletes *model.FeedDeletes
 	// FormsAgain is set for a job with --again. LaterFiles counts the files that such a job leaves to the next one.
 	FormsAgain *FormsAgain
 	LaterFiles int64

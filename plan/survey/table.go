@@ -47,6 +47,7 @@ func (t *Table) configure(conf *model.JobConf) error {
 	if conf.ToTable != nil {
 		writing.Defaults, writing.Omitted = conf.ToTable.Defaults, conf.ToTable.Omitted
 		writing.Lengths, writing.Derived = conf.ToTable.Lengths, conf.ToTable.Derived
+		writing.HasDeletes = conf.ToTable.HasDeletes
 	}
 	writing.PlainNames = t.Snapshot.PlainNames
 	conf.ToTable = writing

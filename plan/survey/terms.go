@@ -74,7 +74,7 @@ func (v *surveyor) confirmTerms(r *reading) (compiled.Job, error) {
 	if len(job.Renames()) == 0 {
 		return job, nil
 	}
-	return job.WithRenames(v.terms.loose), r.checkRenames(r.in, v.Job.Where)
+	return job.WithRenames(v.terms.loose), r.checkRenames(r.in, &v.Job)
 }
 
 // loosened returns the renames of a job with model.Rename.Loose where each file has its own list of columns. differs
@@ -111,7 +111,7 @@ func (r *Request) completed(s compiled.Job) compiled.Job {
 			return option
 		}
 		s.Types, s.HiveTypes = lists.Of(s.Types, renamed), lists.Of(s.HiveTypes, renamed)
-		s.Where = filter.Rename(s.Where, formers)
+		s.Where, s.DeleteWhere = filter.Rename(s.Where, formers), filter.Rename(s.DeleteWhere, formers)
 	}
 	s.Select = alsoSelect(s.Select, s.FileNameColumn)
 	if d := r.Output.Dataset; d != nil && r.Purpose == schemas.ForFiles {
@@ -150,17 +150,15 @@ func columnsOf(in *footers.Input) (names []string) {
 	return names
 }
 
-// checkRenames refuses a job in which a name does not identify one column. where is the condition as it was given.
-func (r *Request) checkRenames(in *footers.Input, where string) error {
+// checkRenames refuses a job in which a name does not identify one column. given has the conditions as they were
+// given.
+func (r *Request) checkRenames(in *footers.Input, given *compiled.Job) error {
 	renames, columns := r.Job.Renames(), columnsOf(in)
 	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool { // without those that the job asks for
 		return slices.Contains(r.Job.Select, name) ||
 			slices.ContainsFunc(renames, func(renamed model.Rename) bool { return renamed.To == name })
 	})
-	var compared []string
-	if expr, err := filter.Parse(where); err == nil { // a later step reports the error
-		compared = expr.Columns()
-	}
+	compared, _ := given.ComparedColumns() // a later step reports the error
 	for _, renamed := range renames {
 		if err := checkNoValueIsLost(in, renamed, others); err != nil {
 			return err

@@ -107,6 +107,15 @@ def test_upsert_of_a_dataframe(orders: Path) -> None:
     assert rows(orders) == [(1, 1, "a"), (1, 2, "b"), (2, 2, "b"), (3, 1, "b"), (4, 1, "a")]
 
 
+def test_a_change_feed(orders: Path) -> None:
+    feed = pd.DataFrame({"Op": ["D", "D", "I"], "id": [1, 9, 4], "version": [3, 1, 1], "shop": [None, None, "a"]})
+    changes = sluice.write_dataset(
+        feed, orders, mode="upsert", unique_by="id", newest_by="version", delete_where="Op = 'D'", select="* exclude (Op)"
+    ).changes
+    assert (changes.inserted, changes.deleted, changes.unmatched, changes.removed) == (1, 1, 1, 2)
+    assert rows(orders) == [(2, 1, "a"), (3, 1, "b"), (4, 1, "a")]
+
+
 def test_the_later_chunk_wins(out: Path) -> None:
     chunks = (pa.table({"id": [1], "version": [-n], "shop": ["a"]}) for n in range(50))
     assert sluice.write_dataset(chunks, out, partition_by="shop", unique_by="id").changes.superseded == 49

@@ -13,6 +13,9 @@ type tally struct {
 	// Alone and Replacing are those of them that win, without and with a stored row of their key.
 	Alone     int64 `json:"alone"`
 	Replacing int64 `json:"replacing"`
+	// Deleting and Unmatched take the place of Replacing and Alone for deletes.
+	Deleting  int64 `json:"deleting,omitempty"`
+	Unmatched int64 `json:"unmatched,omitempty"`
 	// LostProbes is the number of the other records that lose.
 	LostProbes int64 `json:"lost_probes"`
 	Ties       int64 `json:"ties"`
@@ -24,6 +27,8 @@ func (t *tally) add(o tally) {
 	t.Built += o.Built
 	t.Alone += o.Alone
 	t.Replacing += o.Replacing
+	t.Deleting += o.Deleting
+	t.Unmatched += o.Unmatched
 	t.LostProbes += o.LostProbes
 	t.Ties += o.Ties
 	t.Overruled.add(o.Overruled)
@@ -53,6 +58,8 @@ type judge struct {
 	hashing    hashing
 	tableBytes int64
 	times      *chunkTimes // nil if no row can be overruled
+	// marked states that the version of each record that builds is followed by a byte, which is 1 for a delete.
+	marked bool
 	// report receives verdicts: the rows that lose, and with the position maxUnitRows the units of rows that have won. It
 	// can receive a verdict several times.
 	report func([]rowID) error
@@ -93,6 +100,12 @@ func (j *judge) decide(ctx context.Context, bucket pages, s share) (all tally, e
 		e := &j.table.entries[i]
 		switch {
 		case e.id.side() != builds:
+		case e.deletes && e.stored:
+			j.tally.Deleting++
+			j.lose(e.id)
+		case e.deletes:
+			j.tally.Unmatched++
+			j.lose(e.id)
 		case e.stored:
 			j.tally.Replacing++
 		default:
@@ -117,13 +130,17 @@ func (j *judge) build(_ int, page []byte) error {
 			continue
 		}
 		j.tally.Built++
+		deletes := false
+		if last := len(version) - 1; j.marked {
+			version, deletes = version[:last], version[last] == 1
+		}
 		switch e, cell := j.table.find(hash, key); {
 		case e == nil && j.table.bytes() > j.tableBytes && j.share.bits < maxShareBits:
 			return errTableFull
 		case e == nil:
-			j.table.insert(cell, hash, id, key, version)
+			j.table.insert(cell, hash, id, key, version, deletes)
 		case j.rule != Listed:
-			j.contest(e, id, version)
+			j.contest(e, id, version, deletes)
 		}
 	}
 	return j.flush(verdictBatch)
@@ -141,7 +158,7 @@ func (j *judge) probe(_ int, page []byte) error {
 		e.stored = true
 		switch {
 		case j.rule == Newest:
-			j.contest(e, id, version)
+			j.contest(e, id, version, false)
 		case j.rule == Listed:
 			j.lose(id)
 		case e.id.side() == builds:
@@ -156,7 +173,7 @@ func (j *judge) probe(_ int, page []byte) error {
 }
 
 // contest compares a row with the best one of its key.
-func (j *judge) contest(e *entry, id rowID, version []byte) {
+func (j *judge) contest(e *entry, id rowID, version []byte, deletes bool) {
 	order := bytes.Compare(version, j.table.version(e))
 	if order >= 0 {
 		e.tied = order == 0
@@ -166,6 +183,7 @@ func (j *judge) contest(e *entry, id rowID, version []byte) {
 	}
 	if order > 0 || (order == 0 && id > e.id) {
 		e.id, id = id, e.id
+		e.deletes = deletes
 	}
 	j.lose(id)
 	j.win(e.id)

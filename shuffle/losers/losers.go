@@ -18,7 +18,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// Rows are read as tasks read them, but without masks. A later chunk, unit or row wins a tie.
+// Rows are read as tasks read them, but without masks. A later chunk, unit or row wins a tie. With Conf.Deletes, which
+// is only for the new rows of the rule Newest, a delete that wins its key is lost, too.
 type Rows struct {
 	Conf   *model.JobConf
 	Chunks []model.SplitChunk
@@ -72,7 +73,7 @@ type Chunk struct {
 // Result has an element for each of the given chunks, in their order.
 type Result struct {
 	New, Stored []Chunk
-	// Counts has only Inserted, Replaced, Superseded, Removed and Ties.
+	// Counts has only the figures about rows, and none about files.
 	Counts model.RowChanges
 	// Unmatched is the number of different keys of the rule Listed that no stored row has.
 	Unmatched int64

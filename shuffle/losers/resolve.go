@@ -164,7 +164,7 @@ type resolved struct {
 	Verdicts parcel `json:"verdicts"`
 }
 
-func resolveOnExecutor(ctx context.Context, fsys vfs.FS, _ *model.JobConf, _ *model.Split,
+func resolveOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, _ *model.Split,
 	p *resolveParams) (resolved, error) {
 	s := p.Venue.store(fsys)
 	out := s.pack(ctx, p.Venue.InlineBytes)
@@ -179,6 +179,7 @@ func resolveOnExecutor(ctx context.Context, fsys vfs.FS, _ *model.JobConf, _ *mo
 		return out.err
 	})
 	r.reads, r.times = sharedReads, p.Times
+	r.marked = conf.Deletes != nil
 	t, err := r.resolve(ctx, p.Portion)
 	verdicts, closing := out.finish()
 	return resolved{Tally: t, Verdicts: verdicts}, errors.Join(err, closing)

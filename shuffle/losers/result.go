@@ -76,6 +76,7 @@ func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err erro
 	for i := range resolvers {
 		resolvers[i] = newResolver(s.store, s.rule, s.hashing, memory, l.report)
 		resolvers[i].held, resolvers[i].times = s.scatters, s.times
+		resolvers[i].marked = s.first.marks != nil
 	}
 	task := resolveTask
 	if s.times != nil {
@@ -128,7 +129,8 @@ func (s *Search) result(l *ledger, t tally) (*Result, error) {
 		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties}}, nil
 	default:
 		return &Result{New: chunks[builds], Stored: chunks[probes], Counts: model.RowChanges{Inserted: t.Alone,
-			Replaced: t.Replacing, Superseded: lost[builds], Removed: lost[probes] - t.Replacing},
+			Replaced: t.Replacing, Superseded: lost[builds] - t.Deleting - t.Unmatched,
+			Removed: lost[probes] - t.Replacing, Deleted: t.Deleting, Unmatched: t.Unmatched},
 			Overruled: t.Overruled}, nil
 	}
 }

@@ -21,6 +21,7 @@ import (
 type modelRow struct {
 	row
 	stored, lost, decides bool
+	deletes               bool
 }
 
 // dataset has rows by chunk and unit.
@@ -87,6 +88,18 @@ func (d *dataset) keep(where string, holds func(row) bool) {
 	}
 }
 
+// markDeletes makes deletes of the rows with a short name and a whole version.
+func (d *dataset) markDeletes(key Key) {
+	d.Conf.Deletes = &model.FeedDeletes{Where: "name < 'name 2'"}
+	for _, name := range key.NewestBy {
+		d.Conf.Deletes.Where += " and " + name + " is not null"
+	}
+	for _, r := range d.all() {
+		name, hasName := r.row[1].(string)
+		r.deletes = hasName && name < "name 2" && !slices.Contains(valuesOf(r.row, key.NewestBy, key), nil)
+	}
+}
+
 func valuesOf(r row, names []string, key Key) (all []any) {
 	for _, name := range names {
 		v := r[testSchema.FieldIndices(name)[0]]
@@ -144,6 +157,12 @@ func decideByMap(rule Rule, key Key, rows []*modelRow) (counts model.RowChanges)
 				r.lost = r.stored == (rule == Listed)
 			}
 			switch {
+			case r == best && r.deletes && hasStored:
+				r.lost = true
+				counts.Deleted++
+			case r == best && r.deletes:
+				r.lost = true
+				counts.Unmatched++
 			case r.lost && r.stored:
 				counts.Removed++
 			case r.lost:
@@ -233,6 +252,9 @@ func TestAllRulesEqualAMap(t *testing.T) {
 				added = dataset{}
 			} else if r.IntN(6) == 0 {
 				stored = dataset{}
+			}
+			if rule == Newest && seed%8 == 0 {
+				added.markDeletes(key)
 			}
 			want := decideByMap(rule, key, append(stored.all(), added.all()...))
 			ctx, o := randomSetting(t, r, e)

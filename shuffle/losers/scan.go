@@ -52,8 +52,12 @@ type scanned struct {
 	Runs []run `json:"runs,omitempty"`
 }
 
-// nullKey is the place of a key that is wholly null.
+// nullKey is the place of a key that is wholly null, or of another null that is refused.
 type nullKey struct {
+	// Version is the column that is null in a delete, and Required the one that is null in another row.
+	Version  string `json:"version,omitempty"`
+	Required string `json:"required,omitempty"`
+
 	Unit     int   `json:"unit"` // in the item
 	Position int64 `json:"position"`
 	// Row is that in a Parquet file, from 1; 0 if it is not known.
@@ -72,6 +76,7 @@ type scanner struct {
 	leaves, fetched []int
 	within          *filter.Filter // of Condition; may be nil
 	sieve           sieve          // may be nil
+	marks           *marks         // nil if no row is a delete
 	onlyChecks      bool           // it looks for a null key, and makes no records
 }
 
@@ -87,6 +92,11 @@ func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err
 	if s.schema, _, err = parquet.DecodeSchema(conf.InputSchema); err != nil {
 		return nil, err
 	}
+	if conf.Deletes != nil {
+		if s.marks, s.schema, err = newMarks(s.conf); err != nil {
+			return nil, err
+		}
+	}
 	if p.WholeRows {
 		s.key, err = leavesOf(s.schema, p.By, p.EmptyIsNull)
 	} else {
@@ -100,6 +110,9 @@ func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err
 	}
 	for _, c := range slices.Concat(s.key, s.version) {
 		s.leaves = append(s.leaves, c.index)
+	}
+	if s.marks != nil {
+		s.leaves = append(s.leaves, s.marks.leaves...)
 	}
 	s.fetched = s.leaves
 	if conf.Where != "" {
@@ -146,9 +159,15 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		}
 		return s.excludes(f)
 	}
+	marked := s.marks.reader(chunks)
 	r.visit = func(unit int, position int64, vecs []*vector.Vector) error {
-		version.set(key.set(vecs))
-		row, err := s.scatter(ctx, key, version, firstRowOf(s.Side, first+unit)+rowID(position), out)
+		deletes, null := marked.find(unit, version, version.set(key.set(vecs)))
+		if null != nil {
+			null.Unit, null.Position = unit, position+null.Position
+			result.Null = null
+			return errNullKey
+		}
+		row, err := s.scatter(ctx, key, version, deletes, firstRowOf(s.Side, first+unit)+rowID(position), out)
 		if errors.Is(err, errNullKey) {
 			result.Null = &nullKey{Unit: unit, Position: position + int64(row)}
 		}
@@ -174,8 +193,10 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 	return result, err
 }
 
-// scatter adds the records of a batch, whose first row has an id. It returns the row of an error.
-func (s *scanner) scatter(ctx context.Context, key, version *encoder, id rowID, out *scatter) (int, error) {
+// scatter adds the records of a batch, whose first row has an id. deletes is nil, or has the mark of each row.
+// It returns the row of an error.
+func (s *scanner) scatter(ctx context.Context, key, version *encoder, deletes []byte, id rowID,
+	out *scatter) (int, error) {
 	if s.NoKeys {
 		return 0, nil
 	}
@@ -191,7 +212,12 @@ func (s *scanner) scatter(ctx context.Context, key, version *encoder, id rowID, 
 		if !ok || s.onlyChecks || (s.sieve != nil && !s.sieve.mayHave(hash)) {
 			continue
 		}
-		if err := out.add(ctx, s.Hashing.slot(hash, s.Side), id+rowID(row), k, version.version(row)); err != nil {
+		v := version.version(row)
+		if deletes != nil {
+			v = append(v, deletes[row])
+			version.buffer = v
+		}
+		if err := out.add(ctx, s.Hashing.slot(hash, s.Side), id+rowID(row), k, v); err != nil {
 			return row, err
 		}
 	}

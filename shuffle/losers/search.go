@@ -304,6 +304,15 @@ func (null *nullKey) failure(r Rows, rows []int64, rule Rule, key Key) error {
 	if r.Conf.Spec.New { // the job begins again, and sets the file aside
 		reason = model.ReasonInput
 	}
+	switch {
+	case null.Version != "":
+		return model.Failf(reason, "%s: %s: the row is a delete, and its column %q of --newest-by is null, so it would "+
+			"count as the oldest row and delete nothing: choose a column that deletes have, too, such as the time or "+
+			"the log position of the change", path, place, null.Version)
+	case null.Required != "":
+		return model.Failf(reason, "%s: %s: column %q is null, but it is NOT NULL and the row is no delete: correct the "+
+			"row, or make the column optional", path, place, null.Required)
+	}
 	return model.Failf(reason, "%s: %s: the key of %s (%s) is null, so it identifies no row: %s", path, place,
 		keyFlag(rule), strings.Join(key.By, ", "), advice)
 }

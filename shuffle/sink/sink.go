@@ -314,7 +314,8 @@ func (w *Writer) Close() (model.WriteOutput, error) {
 func (w *Writer) emptyFile() error {
 	name := w.names.final(model.PartitionKey{}, 0)
 	columns := w.footers
-	emptied := w.cfg.Conf.Spec.Mode == model.ModeCompact && w.cfg.Conf.NewOutput
+	spec := &w.cfg.Conf.Spec
+	emptied := (spec.Mode == model.ModeCompact || spec.DeleteWhere != "") && w.cfg.Conf.NewOutput
 	if dir := w.cfg.Conf.EmptyDir; dir != "" {
 		name = dir + "/" + commit.EmptyFile(w.cfg.Conf.UUID)
 	} else if len(w.cfg.Conf.Partitioning.PartitionBy) > 0 || emptied {

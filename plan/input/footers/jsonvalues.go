@@ -96,7 +96,7 @@ func (r *recordReader) usedFields(sources []record.Source) ([]string, error) {
 			used = append(used, part.Column)
 		}
 	}
-	for _, condition := range []string{job.Where, job.ReplaceWhere} {
+	for _, condition := range []string{job.Where, job.ReplaceWhere, job.DeleteWhere} {
 		if condition == "" {
 			continue
 		}

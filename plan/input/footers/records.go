@@ -52,6 +52,8 @@ type Records struct {
 	// TypeMatters are the columns that are read in another way with the option type than without it: it has changed the
 	// type of the sample, or it admits local times among points in time.
 	TypeMatters []string
+	// Required are the columns that a given schema requires, and that are read as optional because of deletes.
+	Required []string
 	// NullLists are the columns of Arrow files in which a list of a fixed size is null.
 	NullLists []string
 	// CSVTrim is the value of the option csv_trim with which the files are read. It can differ from the option of the
@@ -98,6 +100,12 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 		return err
 	}
 	rec := &Records{Input: recordfile.NewInput(f, r.Job.TextOptions, known), rowLen: rowBytes}
+	if given != nil && r.Job.DeleteWhere != "" {
+		rec.Required = unify.RequiredColumns(given)
+		if given, err = unify.WithOptional(given, rec.Required); err != nil {
+			return err
+		}
+	}
 	rec.CSVTrim = rec.Options.CSV.Trim
 	rec.Options.JoinByName, rec.Options.OnBad = r.Job.MergeSchema, r.Job.OnBadRecord
 	rec.Options.Renames = r.Job.Renames()

@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
@@ -136,14 +135,8 @@ func (r *recordReader) presentSpellings(ctx context.Context, rec *Records) (map[
 func columnsWithTypes(job *compiled.Job) ([]string, error) {
 	out := slices.Concat(job.PartitionBy, job.By, job.RangeBy, job.ClusterBy, job.SortWithin, job.NewestBy,
 		model.TypedColumns(job.Types))
-	if job.Where != "" {
-		e, err := filter.Parse(job.Where)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, e.Columns()...)
-	}
-	return out, nil
+	compared, err := job.ComparedColumns()
+	return append(out, compared...), err
 }
 
 // knownColumns returns the columns that the job, its schema or its output names.

@@ -88,6 +88,7 @@ func writerOf(job *compiled.Job, toTable bool) (readlist.Writer, error) {
 	})
 	options, err := json.Marshal([]any{columns, job.Select, job.Where, job.HiveTypes, job.Format,
 		job.InputFormat, job.Schema, text})
+	options = append(options, job.DeleteWhere...)
 	w := readlist.Writer{Where: job.Where, Options: fmt.Sprintf("%016x", xxh3.Hash(options))}
 	if !toTable { // a table records its partitions itself
 		w.PartitionBy, w.Partitioner = job.PartitionBy, partitionerOf(job)

@@ -48,7 +48,7 @@ func (c *selection) selectByValues(ctx context.Context, s *survey.Survey, checke
 	}
 	checks := []inspect.Kind[bool]{Readable}
 	if len(s.Job.UniqueBy) > 0 {
-		checks = append(checks, losers.Keyed)
+		checks, j.Conf.Deletes = append(checks, losers.Keyed), s.Deletes
 	}
 	itemOf := func(i int) model.Split { return inspect.Item(chunks[c.files[i].Path]...) }
 	errs := make([]error, len(c.files))

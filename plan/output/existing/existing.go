@@ -37,6 +37,8 @@ type DataSet struct {
 	Files  []parquet.Found  // of the format; none if only a description is left
 	// Widen states that the job has --widen, so that columns may get wider types.
 	Widen bool
+	// HasDeletes states that the job has --delete-where, so that its input may lack columns without effect.
+	HasDeletes bool
 	// Derived are the model.TimeParts of an earlier partitioning, whose columns are in the files now.
 	Derived []string
 	// timeParts are Derived, and the model.TimeParts that name directories.

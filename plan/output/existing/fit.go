@@ -287,7 +287,7 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
 	if len(added) > 0 && !d.rewritten {
 		notes = append(notes, noteOnAdded(dir, format, added))
 	}
-	if len(missing) > 0 {
+	if len(missing) > 0 && !d.HasDeletes {
 		notes = append(notes, model.CodeColumnsDiffer.Notef(
 			"the input lacks %s of %s, so the new rows get null there", nameColumns(missing), dir))
 	}

@@ -19,11 +19,13 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 )
 
-// Empties reports whether a delete or --replace-where removes all data files of an output. A job without rows then
+// Empties reports whether deletes or --replace-where remove all data files of an output. A job without rows then
 // writes a file that shows readers the columns. That file stands for a whole dataset, so only old,
 // the listing under the claim, can decide this, and a partition of another dataset gets no such file.
 func Empties(s Findings, r *layout.Replacement, old []layout.OldFile) bool {
-	if (s.Changes.Empty == nil && s.Job.ReplaceWhere == "") || strings.Contains(path.Base(s.Job.Out), "=") {
+	c := s.Changes
+	onlyDeletes := c.Empty != nil || (c.Change != nil && c.Rows.Deleted > 0 && c.Rows.RowsOut() == 0)
+	if (!onlyDeletes && s.Job.ReplaceWhere == "") || strings.Contains(path.Base(s.Job.Out), "=") {
 		return false
 	}
 	goes := lists.Set(lists.Of(r.Files, func(f layout.OldFile) string { return f.Path }))

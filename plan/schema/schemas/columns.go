@@ -33,6 +33,7 @@ type Columns struct {
 
 	reading     *schema.Schema       // Schema, followed by hidden; nil without the options select and where
 	hidden      []string             // the columns that are read, but not written
+	marked      bool                 // the input has a column that marks deletes
 	lacking     []string             // the columns that the options name and the input lacks; they are null
 	replacing   []string             // the TimeParts that replace one of hidden
 	directories []existing.Partition // how each partition column fits the directories of the dataset
@@ -42,6 +43,9 @@ type Columns struct {
 // Lacks reports whether a column of Schema is only there because an option names it. The options include the types that
 // the dataset has stored.
 func (c *Columns) Lacks(name string) bool { return slices.Contains(c.lacking, name) }
+
+// HasDeletes reports whether rows of the input can be deletes.
+func (c *Columns) HasDeletes() bool { return c.marked }
 
 // builder makes Columns.
 type builder struct {
@@ -83,11 +87,11 @@ func (b *builder) warn(code model.Code, format string, a ...any) {
 // selectColumns keeps the selected columns, followed by those that only the filter needs.
 func (b *builder) selectColumns() error {
 	all, selected := b.out.Schema, b.selected()
-	if selected == nil && b.Job.Where == "" {
-		return nil
+	compared, err := b.findMarks()
+	if err != nil || (selected == nil && b.Job.Where == "") {
+		return err
 	}
 	if selected != nil {
-		var err error
 		if b.out.Schema, err = unify.Select(all, selected); err != nil {
 			return err
 		}
@@ -96,25 +100,31 @@ func (b *builder) selectColumns() error {
 		}
 	}
 	b.out.reading = b.out.Schema
-	if b.Job.Where == "" {
-		return nil
+	if b.Job.Where != "" {
+		filtered, err := b.checkCondition(b.Job.Where, all)
+		if err != nil {
+			return err
+		}
+		compared = append(filtered, lists.Without(compared, filtered)...)
 	}
-	where, err := filter.Parse(b.Job.Where)
+	b.out.hidden = lists.Without(compared, parquet.ColumnNames(b.out.Schema))
+	if len(b.out.hidden) > 0 {
+		b.out.reading, err = unify.Select(all, slices.Concat(selected, b.out.hidden))
+	}
+	return err
+}
+
+// checkCondition refuses a condition that does not suit the columns of the input, and returns those that it reads.
+func (b *builder) checkCondition(text string, all *schema.Schema) ([]string, error) {
+	where, err := filter.Parse(text)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	bound, err := where.Bind(all)
 	if err == nil {
 		err = listing.CheckOrdered(bound, b.out.Input.RelPaths(), blankColumns(b.out.Input, b.out.lacking)...)
 	}
-	if err != nil {
-		return err
-	}
-	b.out.hidden = lists.Without(where.Columns(), parquet.ColumnNames(b.out.Schema))
-	if len(b.out.hidden) > 0 {
-		b.out.reading, err = unify.Select(all, slices.Concat(selected, b.out.hidden))
-	}
-	return err
+	return where.Columns(), err
 }
 
 // selected returns the columns that the job writes; nil for all. A part with a name or a zone replaces a column of the

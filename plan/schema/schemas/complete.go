@@ -63,7 +63,7 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	c := &completion{Options: o, own: own, out: Schema{
 		Input: own.Input, Columns: own.Schema,
 		Hidden: own.hidden, Directories: own.directories, Notes: slices.Clone(own.notes), reading: own.reading,
-		TimeParts: own.TimeParts, Declared: own.Declared, asked: declared.AskedBy(o.Job.Spec())}}
+		TimeParts: own.TimeParts, Declared: own.Declared, asked: declared.AskedBy(o.Job.Spec()), marked: own.marked}}
 	if fit != nil {
 		if err := c.takeFit(fit); err != nil {
 			return nil, err
@@ -143,7 +143,8 @@ func (c *completion) takeFit(fit *Fit) error {
 	for _, name := range c.out.Hidden {
 		if fit.Table != nil && parquet.FieldIndex(fit.Schema.Root(), name) >= 0 {
 			return model.Failf(model.ReasonUser,
-				"where: column %q is a column of the table, but is not selected: add it to --select, or use `sluice query`", name)
+				"select: column %q of the condition is a column of the table, but is not selected: add it to --select, or "+
+					"use `sluice query`", name)
 		}
 	}
 	hidden, err := unify.Select(c.out.reading, c.out.Hidden)

@@ -31,7 +31,7 @@ func (b *builder) addKnown() error {
 	if !mayLack {
 		return nil
 	}
-	names := slices.Concat(b.Job.Select, model.TypedColumns(b.Job.GivenTypes()))
+	names := slices.Concat(b.Job.Select, model.TypedColumns(b.Job.GivenTypes()), b.feedColumns())
 	if b.Job.Where != "" {
 		where, err := filter.Parse(b.Job.Where)
 		if err != nil {

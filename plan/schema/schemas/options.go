@@ -8,7 +8,6 @@ package schemas
 import (
 	"slices"
 
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
@@ -72,14 +71,8 @@ func (o *Options) usedColumns() ([]string, error) {
 	for _, option := range o.Job.ColumnOptions() {
 		names = append(names, option.Columns...)
 	}
-	if o.Job.Where != "" {
-		where, err := filter.Parse(o.Job.Where)
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, where.Columns()...)
-	}
-	return names, nil
+	compared, err := o.Job.ComparedColumns()
+	return append(names, compared...), err
 }
 
 // Writes reports whether the rows go to the output of the job.

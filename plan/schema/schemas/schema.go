@@ -58,6 +58,7 @@ type Schema struct {
 
 	reading *schema.Schema // nil if it is Columns
 	asked   *declared.Asked
+	marked  bool // see Columns.HasDeletes
 }
 
 // Reading returns the schema that files are read with: the job's schema, followed by the columns that only the

@@ -30,7 +30,7 @@ func (s *Schema) ToTable() *model.TableWriting {
 		return nil
 	}
 	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted,
-		Lengths: s.Table.Lengths, Derived: s.Table.Derived}
+		Lengths: s.Table.Lengths, Derived: s.Table.Derived, HasDeletes: s.marked}
 }
 
 // Partitioning returns the partitioner of a job, with the partitions of the table if the job adds rows to one.

@@ -20,7 +20,7 @@ import (
 // setDefaults determines the values of the columns that the rows lack, and adds notes about them. fit has the schema of
 // fields. It refuses rows that lack a column for which the table has no value.
 func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, job *compiled.Job, own *schemas.Columns) error {
-	to := &model.TableWriting{Omitted: fit.Table.Omitted}
+	to := &model.TableWriting{Omitted: fit.Table.Omitted, HasDeletes: own.HasDeletes()}
 	for leaf, f := range table.Leaves(fields) {
 		v, err := tableschema.Plain(f.Type, f.WriteDefault)
 		if err != nil {
@@ -42,7 +42,9 @@ func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, job *compil
 			to.Omitted = append(to.Omitted, f.Name)
 		}
 	}
-	fit.Notes = slices.Concat(fit.Notes, t.noteLacked(lacked[false], "null"), t.noteLacked(lacked[true], "the default"))
+	if !own.HasDeletes() { // deletes may lack any column, and the survey checks the other rows
+		fit.Notes = slices.Concat(fit.Notes, t.noteLacked(lacked[false], "null"), t.noteLacked(lacked[true], "the default"))
+	}
 	fit.Table.Defaults, fit.Table.Omitted = to.Defaults, to.Omitted
 
 	m, err := unify.NewMapping(fit.Schema, own.Schema, "")

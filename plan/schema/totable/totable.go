@@ -113,7 +113,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 		return nil, nil, err
 	}
 	computed, err := t.setTimeParts(ctx, o, fit, snapshot, own)
-	if err == nil {
+	if err == nil && !own.HasDeletes() { // the survey refuses other rows than deletes that lack a column
 		err = t.checkPartitionColumns(o.Job, own.Schema, computed)
 	}
 	if err != nil {

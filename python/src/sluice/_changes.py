@@ -39,6 +39,10 @@ class RowChanges:
     dropped_files: int = 0
     """Existing files that were removed, because they lost all their rows."""
     evidence: Evidence | None = None
+    deleted: int = 0
+    """Input rows of delete_where that deleted an existing row. That row counts as removed."""
+    unmatched: int = 0
+    """Input rows of delete_where whose key had no existing row."""
 
     def __str__(self) -> str:
         counts = {name: getattr(self, name) for name in ("inserted", "replaced", "superseded", "removed")}

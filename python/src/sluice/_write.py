@@ -64,7 +64,7 @@ def write_dataset(
             job ends, so both you and the executors must be able to reach it.
         options: The flags of `sluice repartition`. For example, unique_by="id" keeps one row for each id: the one with
             the highest newest_by, or else the last. An append then skips ids that the output already has, while an
-            upsert replaces their rows.
+            upsert replaces their rows. With delete_where="Op = 'D'", an upsert applies the deletes of a change feed.
     """
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
     output("write_dataset", out, options)

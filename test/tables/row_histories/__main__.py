@@ -49,6 +49,8 @@ def play(kind: str, site: Site, seed: int, coverage: collections.Counter[str]) -
             history.play(others=0.8)
         elif seed % 8 == 3:
             history.play_feed()
+        elif seed % 8 in (1, 6):
+            history.play_changes()
         else:
             history.play(others=0.35)
         if kind in DATABASES:

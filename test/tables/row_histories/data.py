@@ -4,7 +4,7 @@ import datetime
 import json
 import math
 import random
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -156,13 +156,19 @@ def csv_field(value: Any) -> str:
     return "" if value is None else json.dumps(value)
 
 
-def write(rng: random.Random, rows: list[Row], path: Path, columns: Sequence[str] = Row._fields) -> None:
-    """Writes a file in the format that its name has."""
+def write(
+    rng: random.Random, rows: list[Row], path: Path, columns: Sequence[str] = Row._fields, deletes: Collection[int] = ()
+) -> None:
+    """Writes a file in the format that its name has. The further column `op` marks the serial numbers in `deletes`."""
     path.parent.mkdir(parents=True, exist_ok=True)
+    marks = ["D" if row.serial in deletes else [None, "I", "U"][row.serial % 3] for row in rows]
     if path.suffix == ".parquet":
-        write_parquet(rng, arrow(rows).select(columns), path)
+        write_parquet(rng, arrow(rows).append_column("op", pa.array(marks, pa.string())).select(columns), path)
         return
-    timed = (row._asdict() | {"ts": None if row.ts is None else time_text(row.ts) + "Z"} for row in rows)
+    timed = (
+        row._asdict() | {"ts": None if row.ts is None else time_text(row.ts) + "Z", "op": mark}
+        for row, mark in zip(rows, marks, strict=True)
+    )
     records = [{name: record[name] for name in columns} for record in timed]
     if path.suffix == ".csv":
         lines = [",".join(columns), *(",".join(map(csv_field, record.values())) for record in records)]

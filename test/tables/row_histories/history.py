@@ -200,6 +200,15 @@ class History:
     def upsert(self) -> None:
         self.add("upsert", True, [None])
 
+    def apply_changes(self) -> None:
+        """Upserts a batch with deletes. Some of its keys are those of stored rows."""
+        rng, rows, newest = self.rng, self.source.batch(), self.jobs.newest()
+        stored = rng.sample(self.state.rows, min(len(rows), len(self.state.rows)))
+        for i, old in enumerate(stored[: rng.choice([1, len(rows)])]):
+            rows[i] = rows[i]._replace(**{name: getattr(old, name) for name in self.jobs.key})
+        once = "--new" if self.has_zone and rng.random() < 0.5 else None
+        self.run(self.jobs.add(self.state, rows, "upsert", newest, once, self.jobs.feed(self.state, rows, newest)))
+
     def overwrite(self) -> None:
         if self.has_zone:  # an overwrite ends the read list
             return self.upsert()
@@ -297,6 +306,7 @@ class History:
         """Plays a few steps. Before each, another program writes with the probability `others`."""
         steps = {
             self.upsert: 8,
+            self.apply_changes: 8,
             self.delete_where: 5,
             self.delete_matching: 4,
             self.deduplicate: 4,
@@ -335,3 +345,20 @@ class History:
             self.run(jobs.deduplicate([name], whole=True))
         checks.same_rows("the divided feed", self.state.rows, whole)
         self.coverage["divided feeds"] += 1
+
+    def play_changes(self) -> None:
+        """Divides an ordered feed with deletes among jobs. The rows must be those of one job for all of it."""
+        rng, jobs = self.rng, self.jobs
+        name = next(name for name in ("v", "ts", "id") if name not in (*jobs.key, self.output.partition_by))
+        rows = [row for _ in range(3) for row in self.source.batch()]
+        rng.shuffle(rows)
+        rows = [row._replace(**{name: data.START + i}) for i, row in enumerate(rows)]
+        # The last rows are often all deletes, so that a job has nothing else.
+        share, end = rng.choice([0.1, 0.5]), rng.choice([len(rows), len(rows) * 3 // 4])
+        deletes = {row.serial for i, row in enumerate(rows) if i > 0 and (i >= end or rng.random() < share)}
+        whole = model.add_unique([], self.output.as_stored(rows), jobs.key, [name], True, (), deletes).added
+        for part in data.divide(rng, rows, 6):
+            feed = jobs.feed(self.state, part, [name], deletes)
+            self.run(jobs.add(self.state, part, "upsert", [name], "--new" if self.has_zone else None, feed))
+        checks.same_rows("the divided feed", self.state.rows, whole)
+        self.coverage["divided feeds with deletes"] += 1

@@ -4,7 +4,7 @@ import dataclasses
 import itertools
 import math
 import random
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
 
 from . import data, model
@@ -45,6 +45,16 @@ class Job:
         return Job("repetition", [*self.arguments, *options], lambda *_: Change(), stdin=self.stdin)
 
 
+@dataclasses.dataclass
+class Feed:
+    """The deletes among the rows of an upsert."""
+
+    # Their serial numbers.
+    deletes: Collection[int]
+    # The columns that a file of deletes must have.
+    needed: Sequence[str]
+
+
 class Jobs:
     """Makes the jobs of a history, and writes their input."""
 
@@ -60,7 +70,25 @@ class Jobs:
     def unique_by(self, newest: list[str]) -> list[str]:
         return ["--unique-by", ",".join(self.key), *(["--newest-by", ",".join(newest)] if newest else [])]
 
-    def write_input(self, rows: list[Row], is_new: bool) -> tuple[list[str], Path | None, list[Row]]:
+    def feed(self, state: State, rows: list[Row], newest: list[str], deletes: Collection[int] | None = None) -> Feed:
+        """Chooses the deletes unless they are given. The first rows of an output have to show all columns."""
+        if deletes is None:
+            share = self.rng.choice([0.1, 0.5, 1])
+            with_version = [row for row in rows if all(getattr(row, name) is not None for name in newest)]
+            deletes = {row.serial for row in with_version if self.rng.random() < share}
+        return Feed(deletes, [*self.key, *newest] if state.rows else Row._fields)
+
+    def write_part(self, rows: list[Row], file: Path, feed: Feed | None) -> None:
+        if feed is None:
+            return data.write(self.rng, rows, file)
+        are_deletes, columns = [row.serial in feed.deletes for row in rows], [*Row._fields, "op"]
+        if all(are_deletes):
+            columns = self.rng.choice([columns, [*feed.needed, "op"]])
+        elif not any(are_deletes):  # as a first load
+            columns = self.rng.choice([columns, list(Row._fields)])
+        return data.write(self.rng, rows, file, columns, feed.deletes)
+
+    def write_input(self, rows: list[Row], is_new: bool, feed: Feed | None) -> tuple[list[str], Path | None, list[Row]]:
         """Returns the arguments for some rows, the standard input, and the rows in the order in which they count."""
         rng, number = self.rng, next(self.numbers)
         directory = self.work / ("zone" if is_new else f"batch-{number}")
@@ -69,7 +97,7 @@ class Jobs:
         parts = data.divide(rng, rows, 3)
         files = {directory / f"{number}-{i}.{ending}": part for i, part in enumerate(parts)}
         for file, part in files.items():
-            data.write(rng, part, file)
+            self.write_part(part, file, feed)
         if is_new:
             return [str(directory), "--new", "--settle", "0"], None, rows
         if len(files) == 1 and ending != "parquet" and rng.random() < 0.4:
@@ -79,9 +107,17 @@ class Jobs:
         named = rng.sample(list(files), len(files))
         return list(map(str, named)), None, [row for file in named for row in files[file]]
 
-    def add(self, state: State, rows: list[Row], mode: str, newest: list[str] | None, once: str | None = None) -> Job:
+    def add(
+        self,
+        state: State,
+        rows: list[Row],
+        mode: str,
+        newest: list[str] | None,
+        once: str | None = None,
+        feed: Feed | None = None,
+    ) -> Job:
         """Returns a job with an input. `newest` is None without --unique-by, and `once` can be "--new" or "--key"."""
-        inputs, stdin, rows = self.write_input(rows, once == "--new")
+        inputs, stdin, rows = self.write_input(rows, once == "--new", feed)
         arguments = ["repartition", *inputs, *self.output.as_output, *self.output.layout(state)]
         if (mode, once) != ("append", "--new"):
             arguments += ["--mode", mode]
@@ -89,6 +125,8 @@ class Jobs:
             arguments += ["--key", f"batch-{next(self.numbers)}"]
         if newest is not None:
             arguments += self.unique_by(newest)
+        if feed is not None:
+            arguments += ["--delete-where", "op = 'D'", "--select", "* exclude (op)"]
         if not state.rows or mode == "overwrite":  # otherwise text gets the types of the output
             arguments += [f"--type={name}={kind}" for name, kind in data.TYPES.items()]
         if len(rows) < 100:
@@ -99,12 +137,14 @@ class Jobs:
             others = [] if mode == "overwrite" else stored
             change = Change(added=new)
             if newest is not None:
-                change = model.add_unique(others, new, self.key, newest, mode == "upsert", kept)
+                deletes = feed.deletes if feed else ()
+                change = model.add_unique(others, new, self.key, newest, mode == "upsert", kept, deletes)
             if mode == "overwrite":
                 change.lost = {row.serial for row in stored}
             return change
 
-        name = " ".join(filter(None, [mode, newest is not None and mode != "upsert" and "--unique-by", once]))
+        is_unique = newest is not None and mode != "upsert"
+        name = " ".join(filter(None, [mode, is_unique and "--unique-by", feed and "--delete-where", once]))
         is_repeatable = mode != "error" and (mode != "append" or once is not None or newest is not None)
         return Job(name, arguments, decide, once is not None, is_repeatable, mode == "overwrite", stdin)
 

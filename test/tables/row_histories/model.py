@@ -9,7 +9,7 @@ import pyarrow as pa
 
 from .data import Row, arrow
 
-COUNTS = ("inserted", "replaced", "superseded", "removed", "ties")
+COUNTS = ("inserted", "replaced", "superseded", "removed", "deleted", "unmatched", "ties")
 
 _database = duckdb.connect(config={"threads": 1, "enable_external_access": False})
 
@@ -58,9 +58,18 @@ def order(newest: list[str]) -> str:
 
 
 def add_unique(
-    stored: list[Row], new: list[Row], key: list[str], newest: list[str], upserts: bool, kept: Collection[int]
+    stored: list[Row],
+    new: list[Row],
+    key: list[str],
+    newest: list[str],
+    upserts: bool,
+    kept: Collection[int],
+    deletes: Collection[int] = (),
 ) -> Change:
-    """Returns the change of an upsert, or of an append with a key. `kept` decides a tie of stored rows."""
+    """Returns the change of an upsert, or of an append with a key.
+
+    `kept` decides a tie of stored rows, and `deletes` are the serial numbers of the new rows that are deletes.
+    """
     groups = query(
         f"SELECT first((serial, is_new) ORDER BY {'' if upserts else 'is_new, '}{order(newest)}), "
         f"list(serial) FILTER (NOT is_new) FROM t GROUP BY {', '.join(key)} HAVING bool_or(is_new)",
@@ -68,9 +77,12 @@ def add_unique(
         new,
         kept,
     )
-    lost, winners, replaced = set(), set(), 0
+    lost, winners, replaced, deleted, unmatched = set(), set(), 0, 0, 0
     for (winner, is_new), old in groups:
-        if is_new:
+        if winner in deletes:
+            deleted += bool(old)
+            unmatched += not old
+        elif is_new:
             winners.add(winner)
             replaced += bool(old)
         if upserts and old:
@@ -78,7 +90,9 @@ def add_unique(
     counts = {
         "inserted": len(winners) - replaced,
         "replaced": replaced,
-        "superseded": len(new) - len(winners),
+        "superseded": len(new) - len(winners) - deleted - unmatched,
+        "deleted": deleted,
+        "unmatched": unmatched,
         "removed": len(lost) - replaced,
     }
     return Change(lost, [row for row in new if row.serial in winners], counts)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
 )
 
 // inPlace reports whether a job has no rows but those of its output.
@@ -20,8 +21,7 @@ func changedRows(c *model.RowChanges, m model.Mode) string {
 	case model.ModeCompact:
 		return counted(c.Removed, "duplicate") + " removed"
 	case model.ModeUpsert:
-		return fmt.Sprintf("%s inserted, %s replaced, %s skipped as duplicate or outdated, %s removed", Count(c.Inserted),
-			Count(c.Replaced), Count(c.Superseded), counted(c.Removed, "stored duplicate"))
+		return units.Upserted(c)
 	default:
 		return fmt.Sprintf("%s kept, %s removed", Count(c.Inserted), counted(c.Superseded, "duplicate"))
 	}

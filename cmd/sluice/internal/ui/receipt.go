@@ -62,7 +62,7 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		} else {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
 		}
-		if r.Changes != nil && r.Changes.Superseded > 0 {
+		if r.Changes != nil && r.Changes.LeftOut() > 0 {
 			p.pair("rows", "%s", changedRows(r.Changes, r.Mode))
 		}
 		p.removed(r.Removed)

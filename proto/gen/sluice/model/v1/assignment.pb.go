@@ -523,6 +523,70 @@ func (x *ReadStage) GetConf() *JobConf {
 	return nil
 }
 
+// FeedDeletes tells a search which of the new rows of an upsert are deletes.
+type FeedDeletes struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The condition for these rows.
+	Where string `protobuf:"bytes,1,opt,name=where" json:"where,omitempty"`
+	// The columns in which only a delete may be null.
+	Required []string `protobuf:"bytes,2,rep,name=required" json:"required,omitempty"`
+	// The sorted paths of the files that have no deletes, because they lack the columns of the condition.
+	Unmarked      []string `protobuf:"bytes,3,rep,name=unmarked" json:"unmarked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedDeletes) Reset() {
+	*x = FeedDeletes{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedDeletes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedDeletes) ProtoMessage() {}
+
+func (x *FeedDeletes) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedDeletes.ProtoReflect.Descriptor instead.
+func (*FeedDeletes) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FeedDeletes) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
+func (x *FeedDeletes) GetRequired() []string {
+	if x != nil {
+		return x.Required
+	}
+	return nil
+}
+
+func (x *FeedDeletes) GetUnmarked() []string {
+	if x != nil {
+		return x.Unmarked
+	}
+	return nil
+}
+
 // JobConf is the configuration that all tasks of a job share.
 type JobConf struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -575,6 +639,8 @@ type JobConf struct {
 	Hidden []string `protobuf:"bytes,51,rep,name=hidden" json:"hidden,omitempty"`
 	// The units and branches of the columns in the files of the dataset that are written again, as JSON.
 	Declared []byte `protobuf:"bytes,700,opt,name=declared" json:"declared,omitempty"`
+	// Set for the search among the new rows of an upsert with deletes.
+	Deletes *FeedDeletes `protobuf:"bytes,2800,opt,name=deletes" json:"deletes,omitempty"`
 	// Whether damaged input files are skipped.
 	SkipBad bool `protobuf:"varint,52,opt,name=skip_bad,json=skipBad" json:"skip_bad,omitempty"`
 	// Whether the rows that the condition excludes are lost, because the job replaces its input.
@@ -652,7 +718,7 @@ type JobConf struct {
 
 func (x *JobConf) Reset() {
 	*x = JobConf{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +730,7 @@ func (x *JobConf) String() string {
 func (*JobConf) ProtoMessage() {}
 
 func (x *JobConf) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +743,7 @@ func (x *JobConf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConf.ProtoReflect.Descriptor instead.
 func (*JobConf) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JobConf) GetJob() string {
@@ -844,6 +910,13 @@ func (x *JobConf) GetHidden() []string {
 func (x *JobConf) GetDeclared() []byte {
 	if x != nil {
 		return x.Declared
+	}
+	return nil
+}
+
+func (x *JobConf) GetDeletes() *FeedDeletes {
+	if x != nil {
+		return x.Deletes
 	}
 	return nil
 }
@@ -1099,7 +1172,7 @@ type CopiedColumn struct {
 
 func (x *CopiedColumn) Reset() {
 	*x = CopiedColumn{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1184,7 @@ func (x *CopiedColumn) String() string {
 func (*CopiedColumn) ProtoMessage() {}
 
 func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1197,7 @@ func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedColumn.ProtoReflect.Descriptor instead.
 func (*CopiedColumn) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CopiedColumn) GetName() string {
@@ -1162,7 +1235,7 @@ type Category struct {
 
 func (x *Category) Reset() {
 	*x = Category{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1247,7 @@ func (x *Category) String() string {
 func (*Category) ProtoMessage() {}
 
 func (x *Category) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1260,7 @@ func (x *Category) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Category.ProtoReflect.Descriptor instead.
 func (*Category) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Category) GetPath() []string {
@@ -1251,7 +1324,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1336,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1349,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Inspection) GetKind() string {
@@ -1327,7 +1400,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1412,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1425,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Findings) GetAnswers() [][]byte {
@@ -1384,7 +1457,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1469,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1482,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Rename) GetFrom() string {
@@ -1476,7 +1549,11 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x89\x10\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"[\n" +
+	"\vFeedDeletes\x12\x14\n" +
+	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
+	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xc2\x10\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1505,7 +1582,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x11compression_level\x18P \x01(\x03R\x10compressionLevel\x12\x14\n" +
 	"\x05where\x182 \x01(\tR\x05where\x12\x16\n" +
 	"\x06hidden\x183 \x03(\tR\x06hidden\x12\x1b\n" +
-	"\bdeclared\x18\xbc\x05 \x01(\fR\bdeclared\x12\x19\n" +
+	"\bdeclared\x18\xbc\x05 \x01(\fR\bdeclared\x127\n" +
+	"\adeletes\x18\xf0\x15 \x01(\v2\x1c.sluice.model.v1.FeedDeletesR\adeletes\x12\x19\n" +
 	"\bskip_bad\x184 \x01(\bR\askipBad\x12\x1e\n" +
 	"\n" +
 	"drops_rows\x18\xe5\x05 \x01(\bR\tdropsRows\x12\"\n" +
@@ -1588,7 +1666,7 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
@@ -1596,61 +1674,63 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*ProgramTable)(nil),          // 3: sluice.model.v1.ProgramTable
 	(*WholeTable)(nil),            // 4: sluice.model.v1.WholeTable
 	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
-	(*JobConf)(nil),               // 6: sluice.model.v1.JobConf
-	(*CopiedColumn)(nil),          // 7: sluice.model.v1.CopiedColumn
-	(*Category)(nil),              // 8: sluice.model.v1.Category
-	(*Inspection)(nil),            // 9: sluice.model.v1.Inspection
-	(*Findings)(nil),              // 10: sluice.model.v1.Findings
-	(*Rename)(nil),                // 11: sluice.model.v1.Rename
-	(*AttemptID)(nil),             // 12: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 13: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 14: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*Split)(nil),                 // 16: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 17: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 18: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 19: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 20: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 21: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 22: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 23: sluice.model.v1.SortOrder
-	(*ColumnForm)(nil),            // 24: sluice.model.v1.ColumnForm
-	(*StoreUse)(nil),              // 25: sluice.model.v1.StoreUse
+	(*FeedDeletes)(nil),           // 6: sluice.model.v1.FeedDeletes
+	(*JobConf)(nil),               // 7: sluice.model.v1.JobConf
+	(*CopiedColumn)(nil),          // 8: sluice.model.v1.CopiedColumn
+	(*Category)(nil),              // 9: sluice.model.v1.Category
+	(*Inspection)(nil),            // 10: sluice.model.v1.Inspection
+	(*Findings)(nil),              // 11: sluice.model.v1.Findings
+	(*Rename)(nil),                // 12: sluice.model.v1.Rename
+	(*AttemptID)(nil),             // 13: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 14: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 15: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*Split)(nil),                 // 17: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 18: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 19: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 20: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 21: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 22: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 23: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 24: sluice.model.v1.SortOrder
+	(*ColumnForm)(nil),            // 25: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 26: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	12, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	13, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
-	6,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	14, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	13, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	14, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	7,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
+	15, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
 	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
 	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	15, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
-	6,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	16, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
-	6,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	17, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
-	18, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	11, // 15: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
-	19, // 16: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	20, // 17: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	21, // 18: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	22, // 19: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	23, // 20: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	8,  // 21: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
-	7,  // 22: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	24, // 23: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	6,  // 24: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	16, // 25: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 26: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	25, // 27: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	16, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	7,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
+	17, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	7,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
+	18, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	6,  // 14: sluice.model.v1.JobConf.deletes:type_name -> sluice.model.v1.FeedDeletes
+	19, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	12, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
+	20, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	21, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	22, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	23, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	24, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	9,  // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	8,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
+	25, // 24: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	7,  // 25: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	17, // 26: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 27: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	26, // 28: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1668,7 +1748,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

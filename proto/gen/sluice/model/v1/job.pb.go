@@ -220,7 +220,11 @@ type JobSpec struct {
 	// The columns whose greatest values select that row.
 	NewestBy []string `protobuf:"bytes,2201,rep,name=newest_by,json=newestBy" json:"newest_by,omitempty"`
 	// The file or directory with the keys of the rows that a delete removes.
-	Matching      string `protobuf:"bytes,2202,opt,name=matching" json:"matching,omitempty"`
+	Matching string `protobuf:"bytes,2202,opt,name=matching" json:"matching,omitempty"`
+	// The condition for the rows of an upsert that are deletes.
+	DeleteWhere string `protobuf:"bytes,2800,opt,name=delete_where,json=deleteWhere" json:"delete_where,omitempty"`
+	// The number of rows after which the job ends; 0 means all rows.
+	Limit         int64 `protobuf:"varint,2801,opt,name=limit" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -932,6 +936,20 @@ func (x *JobSpec) GetMatching() string {
 		return x.Matching
 	}
 	return ""
+}
+
+func (x *JobSpec) GetDeleteWhere() string {
+	if x != nil {
+		return x.DeleteWhere
+	}
+	return ""
+}
+
+func (x *JobSpec) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
 }
 
 // NamedInput is a dataset that programs read.
@@ -3268,7 +3286,11 @@ type RowChanges struct {
 	// Stored files that lose all rows.
 	DroppedFiles int64 `protobuf:"varint,9,opt,name=dropped_files,json=droppedFiles" json:"dropped_files,omitempty"`
 	// Set for a delete that has committed.
-	Evidence      *Evidence `protobuf:"bytes,10,opt,name=evidence" json:"evidence,omitempty"`
+	Evidence *Evidence `protobuf:"bytes,10,opt,name=evidence" json:"evidence,omitempty"`
+	// Rows of delete_where that win their key and remove a stored row.
+	Deleted int64 `protobuf:"varint,11,opt,name=deleted" json:"deleted,omitempty"`
+	// Rows of delete_where that win a key without a stored row.
+	Unmatched     int64 `protobuf:"varint,12,opt,name=unmatched" json:"unmatched,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3373,6 +3395,20 @@ func (x *RowChanges) GetEvidence() *Evidence {
 	return nil
 }
 
+func (x *RowChanges) GetDeleted() int64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
+}
+
+func (x *RowChanges) GetUnmatched() int64 {
+	if x != nil {
+		return x.Unmatched
+	}
+	return 0
+}
+
 // Evidence has the content hashes that a delete has compared before its commit.
 type Evidence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3441,7 +3477,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xae\x18\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xe9\x18\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3556,7 +3592,9 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\areplans\x18\xdd\x04 \x01(\x03R\areplans\x12\x1c\n" +
 	"\tunique_by\x18\x98\x11 \x03(\tR\buniqueBy\x12\x1c\n" +
 	"\tnewest_by\x18\x99\x11 \x03(\tR\bnewestBy\x12\x1b\n" +
-	"\bmatching\x18\x9a\x11 \x01(\tR\bmatching\"6\n" +
+	"\bmatching\x18\x9a\x11 \x01(\tR\bmatching\x12\"\n" +
+	"\fdelete_where\x18\xf0\x15 \x01(\tR\vdeleteWhere\x12\x15\n" +
+	"\x05limit\x18\xf1\x15 \x01(\x03R\x05limit\"6\n" +
 	"\n" +
 	"NamedInput\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -3785,7 +3823,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\fscratch_free\x18\f \x01(\x03R\vscratchFree\x12!\n" +
 	"\fscratch_size\x18\r \x01(\x03R\vscratchSize\x12$\n" +
 	"\rscratch_share\x18\x86\b \x01(\x03R\fscratchShare\x12\x10\n" +
-	"\x03why\x18\x0e \x01(\tR\x03why\"\xe7\x02\n" +
+	"\x03why\x18\x0e \x01(\tR\x03why\"\x9f\x03\n" +
 	"\n" +
 	"RowChanges\x12\x1a\n" +
 	"\binserted\x18\x01 \x01(\x03R\binserted\x12\x1a\n" +
@@ -3800,7 +3838,9 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x0erewritten_rows\x18\b \x01(\x03R\rrewrittenRows\x12#\n" +
 	"\rdropped_files\x18\t \x01(\x03R\fdroppedFiles\x125\n" +
 	"\bevidence\x18\n" +
-	" \x01(\v2\x19.sluice.model.v1.EvidenceR\bevidence\"R\n" +
+	" \x01(\v2\x19.sluice.model.v1.EvidenceR\bevidence\x12\x18\n" +
+	"\adeleted\x18\v \x01(\x03R\adeleted\x12\x1c\n" +
+	"\tunmatched\x18\f \x01(\x03R\tunmatched\"R\n" +
 	"\bEvidence\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\x06R\x06before\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x06R\x05after\x12\x18\n" +

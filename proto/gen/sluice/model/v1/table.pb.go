@@ -696,6 +696,8 @@ type TableWriting struct {
 	Derived []string `protobuf:"bytes,1780,rep,name=derived" json:"derived,omitempty"`
 	// The limits for texts in new rows.
 	Lengths []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
+	// Whether new rows may be null in required top-level columns, because masks leave such rows out.
+	HasDeletes bool `protobuf:"varint,2800,opt,name=has_deletes,json=hasDeletes" json:"has_deletes,omitempty"`
 	// The leaves for which the table specifies Bloom filters.
 	BloomFilters []*LeafBloom `protobuf:"bytes,1741,rep,name=bloom_filters,json=bloomFilters" json:"bloom_filters,omitempty"`
 	// The most rows of a row group; 0 if the table has no limit.
@@ -798,6 +800,13 @@ func (x *TableWriting) GetLengths() []*LeafLength {
 		return x.Lengths
 	}
 	return nil
+}
+
+func (x *TableWriting) GetHasDeletes() bool {
+	if x != nil {
+		return x.HasDeletes
+	}
+	return false
 }
 
 func (x *TableWriting) GetBloomFilters() []*LeafBloom {
@@ -1553,7 +1562,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\x8f\x05\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xb1\x05\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1565,7 +1574,9 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\vplain_names\x18\xd4\f \x01(\bR\n" +
 	"plainNames\x12\x19\n" +
 	"\aderived\x18\xf4\r \x03(\tR\aderived\x126\n" +
-	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12@\n" +
+	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12 \n" +
+	"\vhas_deletes\x18\xf0\x15 \x01(\bR\n" +
+	"hasDeletes\x12@\n" +
 	"\rbloom_filters\x18\xcd\r \x03(\v2\x1a.sluice.model.v1.LeafBloomR\fbloomFilters\x12\x1e\n" +
 	"\n" +
 	"group_rows\x18\xce\r \x01(\x03R\tgroupRows\x12-\n" +

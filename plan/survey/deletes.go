@@ -1,0 +1,90 @@
+package survey
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/footers"
+	"github.com/sluice-engine/sluice/plan/input/sample"
+)
+
+// deletesOf returns how the deletes among the rows of an upsert are found; nil if it has none.
+func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, error) {
+	d := &model.FeedDeletes{Where: s.Schema.DeleteWhere(&s.Job)}
+	if d.Where == "" {
+		return nil, nil
+	}
+	marks, err := s.bindDeletes(d.Where)
+	if err != nil {
+		return nil, err
+	}
+	in := s.Schema.Input
+	if s.Table != nil {
+		d.Required = unify.RequiredColumns(s.Schema.Columns)
+	}
+	if in.Records != nil {
+		d.Required = append(d.Required, in.Records.Required...)
+	}
+	if !marks.MayTake(lists.Of(marks.Leaves(), func(int) filter.Stats { return filter.Stats{Rows: 1, Nulls: 1} })) {
+		return d, nil // a file that lacks the columns is read with nulls, which are no deletes
+	}
+	names, paths := s.Job.MarkColumns(), make([]string, len(in.Files))
+	o := footers.Options{FS: r.FS, Job: &r.Job, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers}
+	err = parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
+		f := &in.Files[i]
+		if f.Rewritten || len(lists.Without(names, hive.Names(f.RelPath))) < len(names) {
+			return nil
+		}
+		lacked, _, err := in.Lacked(ctx, o, i, names)
+		if len(lacked) == len(names) {
+			paths[i] = f.Path
+		}
+		return err
+	})
+	d.Unmarked = slices.Sorted(slices.Values(lists.Without(paths, []string{""})))
+	return d, err
+}
+
+func (s *Survey) bindDeletes(where string) (marks *filter.Filter, _ error) {
+	e, err := filter.Parse(where)
+	if err == nil {
+		marks, err = e.Bind(s.Schema.Reading())
+	}
+	return marks, compiled.OfDeleteWhere(err)
+}
+
+// unlessDeletes returns the columns that a file lacks, or only those of the key if all its rows are deletes.
+func (s *Survey) unlessDeletes(ctx context.Context, file int, lacked []schema.Node) ([]schema.Node, error) {
+	f := &s.Files()[file]
+	if len(lacked) == 0 || s.Deletes == nil || slices.Contains(s.Deletes.Unmarked, f.Path) {
+		return lacked, nil
+	}
+	marks, err := s.bindDeletes(s.Deletes.Where)
+	rows := s.Rows()
+	var deletes []uint32
+	for i := 0; i < len(f.RowGroups) && err == nil; i++ {
+		err = rows.EachBatch(ctx, sample.RowGroup{File: file, Index: i}, marks.Leaves(), func(_ int, b *sample.Batch) error {
+			deletes = marks.Select(b.Vectors, b.Rows, 0, deletes[:0])
+			for _, row := range b.Selected {
+				if _, isDelete := slices.BinarySearch(deletes, row); !isDelete {
+					return sample.ErrEnough
+				}
+			}
+			return nil
+		})
+	}
+	if errors.Is(err, sample.ErrEnough) {
+		return lacked, nil
+	}
+	return lists.Filter(lacked, func(n schema.Node) bool { return slices.Contains(s.Job.UniqueBy, n.Path()) }), err
+}
