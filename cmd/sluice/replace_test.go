@@ -20,7 +20,7 @@ func TestAnEmptyReplaceWhereIsRefused(t *testing.T) {
 		{"run", "-f", "job.yaml"},
 	} {
 		r := sluice(t, append(args, "--out", "mart", "--partition-by", "day", "--mode", "overwrite")...)
-		if r.code != exitUsage || !strings.Contains(r.stderr, emptyCondition) {
+		if r.code != exitUsage || !strings.Contains(r.stderr, emptyConditions["replace_where"]) {
 			t.Errorf("%q: exit code %d and %q, want a refusal", args, r.code, r.stderr)
 		}
 	}
