@@ -36,7 +36,9 @@ type test struct {
 	numbers []number
 	// floating reports that the leaf can contain NaN, which is greater than all numbers and not included in statistics.
 	floating bool
-	ordered  bool // the minimum and maximum in statistics use the same order
+	// dates reports that texts are compared with a time, so that a text which is no date counts as null.
+	dates   bool
+	ordered bool // the minimum and maximum in statistics use the same order
 }
 
 // Bind resolves the columns of an expression in a schema, and converts the values in the expression to their types. The
@@ -109,7 +111,7 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 			if err != nil {
 				return nil, err
 			}
-			t.keys = append(t.keys, key)
+			t.keys, t.dates = append(t.keys, key), isText(col)
 			continue
 		}
 		if value.number && isText(col) {
@@ -341,6 +343,9 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 	if len(n.test.numbers) > 0 && len(n.test.keys) == 0 && s.Min != nil && s.Max != nil && bytes.Equal(s.Min, s.Max) {
 		t := n.holdsNumber(s.Min)
 		return t == yes, t == no
+	}
+	if n.test.dates && !(IsDate(string(s.Min)) && bytes.Equal(s.Min, s.Max)) {
+		return true, true // so a plan finds the partitions that are no dates, and can refuse them
 	}
 	if len(n.test.numbers) > 0 {
 		return true, true // bounds of texts are no bounds of numbers

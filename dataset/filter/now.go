@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/spark"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -132,6 +133,9 @@ var intervalUnits = map[string]intervalUnit{
 
 // keyOfTime returns the sort key of a value of FixTimes for a column. As in SQL, a date stands for its midnight.
 func keyOfTime(l *spark.Leaf, name, text string) ([]byte, error) {
+	if isText(l.Column()) { // dates have the order of their texts, and a later time sorts between two of them
+		return l.AppendKey(nil, []byte(strings.TrimSuffix(text, " 00:00:00")), true), nil
+	}
 	var later []byte
 	if day, clock, _ := strings.Cut(text, " "); l.TicksPerDay() == 1 {
 		text = day
@@ -141,9 +145,42 @@ func keyOfTime(l *spark.Leaf, name, text string) ([]byte, error) {
 	}
 	v, err := l.ParseString(nil, text)
 	if err != nil || l.TicksPerDay() == 0 {
-		return nil, model.Failf(model.ReasonUser, "where: now() and current_date are compared only with dates and "+
-			"timestamps, and column %q is %s: write the value as the column has it", name,
-			pq.Describe(l.Column().SchemaNode()))
+		return nil, errNoTimes(name, "is "+pq.Describe(l.Column().SchemaNode()))
 	}
 	return append(l.AppendKey(nil, v, true), later...), nil
+}
+
+func errNoTimes(column, problem string) error {
+	return model.Failf(model.ReasonUser, "where: now() and current_date are compared only with dates, timestamps and "+
+		"partitions such as 2024-05-01, and column %q %s: write the value as the column has it", column, problem)
+}
+
+// IsDate reports whether a text is a date such as 2024-05-01.
+func IsDate(text string) bool {
+	_, err := time.Parse(time.DateOnly, text)
+	return err == nil
+}
+
+// TextDates returns the columns of text that the expression compares with a time. Only partitions can show beforehand
+// that all their values are dates, so a plan calls CheckDates for each of these columns.
+func (f *Filter) TextDates() (columns []string) {
+	f.root.each(func(n *node) {
+		if n.test != nil && n.test.dates {
+			columns = lists.AppendNew(columns, strings.Join(n.path, "."))
+		}
+	})
+	return columns
+}
+
+// CheckDates refuses one of TextDates unless it is a partition column whose values are dates or empty.
+func CheckDates(column string, isPartition bool, values ...string) error {
+	if !isPartition {
+		return errNoTimes(column, "is text")
+	}
+	for _, v := range values {
+		if v != "" && !IsDate(v) {
+			return errNoTimes(column, "has the text "+strconv.Quote(v))
+		}
+	}
+	return nil
 }

@@ -160,6 +160,10 @@ func (n *node) compare(v *vector.Vector, out []truth) {
 			out[i] = truthOf(n.like.matches(value))
 			continue
 		}
+		if n.test.dates && !IsDate(string(value)) {
+			out[i] = unknown
+			continue
+		}
 		out[i] = no
 		if len(n.test.numbers) > 0 {
 			out[i] = n.holdsNumber(value)

@@ -108,6 +108,12 @@ func (s *Selector) textsOf(dir string) (texts []*string) {
 
 // has reports whether the condition selects the partition with some values.
 func (s *Selector) has(values []value, name func() string) (bool, error) {
+	for _, column := range s.filter.TextDates() {
+		v := values[s.schema.Root().FieldIndexByName(column)]
+		if err := filter.CheckDates(column, true, string(v.plain)); err != nil {
+			return false, ofOption(s.Option, err)
+		}
+	}
 	all, some := s.takes(values)
 	if some && !all {
 		advice := "let it begin and end where partitions do, such as " + s.exampleRange()

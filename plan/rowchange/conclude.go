@@ -1,6 +1,7 @@
 package rowchange
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -122,7 +123,10 @@ func (p *planner) checkCondition(d dataset, where *filter.Expr, columns *schema.
 		p.note(model.CodeTimeZone.Notef("where: the times without a zone that are compared with %s are in UTC",
 			model.NameSome(names)))
 	}
-	return listing.CheckOrdered(bound, d.paths())
+	if p.survey.Table == nil {
+		err = listing.CheckDates(bound, d.paths())
+	}
+	return cmp.Or(err, listing.CheckOrdered(bound, d.paths()))
 }
 
 // warnOfTextVersions adds a warning for each column of the option newest_by that is text. Its order is right for

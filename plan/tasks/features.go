@@ -48,6 +48,7 @@ func (m *maker) features() ([]model.Feature, error) {
 		model.FeatureFileColumns:   in.Placing.FileColumns,
 		model.FeatureTypeMetadata:  converts || (dropsColumns && filemeta.Refines(reading, m.schema.KeyValue)),
 		model.FeatureTextNumbers:   where != nil && where.ComparesTextNumbers(),
+		model.FeatureTextDates:     where != nil && len(where.TextDates()) > 0,
 		model.FeatureConditions:    where != nil && where.IsExtended(),
 		model.FeatureVariants:      in.Table != nil && len(unify.Variants(in.Table.Schema().Root())) > 0,
 		model.FeatureSortOrders:    m.job.SortOrders(m.job.SortColumns()) != nil,

@@ -22,7 +22,7 @@ var unknown = filter.Stats{Nulls: -1, Rows: math.MaxInt64}
 // WithRows selects the files that may have a row for a condition.
 func WithRows(where *filter.Expr) table.Selector {
 	return func(s *table.Snapshot) (table.Selection, error) {
-		holds, err := statsTest(where, s.Fields)
+		holds, err := statsTest(s, where, s.Fields)
 		needs := func(f *table.File) bool {
 			partition := rangeOf(f)
 			return holds(func(leaf *table.Field) filter.Stats {
@@ -86,7 +86,7 @@ func partitionsTest(s *table.Snapshot, where string) (func(table.PartitionRange)
 			return nil, notPartitionColumn(name, columns)
 		}
 	}
-	holds, err := statsTest(expr, columns)
+	holds, err := statsTest(s, expr, columns)
 	return func(r table.PartitionRange) bool {
 		return holds(func(column *table.Field) filter.Stats {
 			if column.ID != 0 {
@@ -137,7 +137,7 @@ func notPartitionColumn(name string, columns []table.Field) error {
 type statsOfLeaf func(*table.Field) filter.Stats
 
 // statsTest returns the test whether a condition on some fields can hold for rows with some statistics.
-func statsTest(where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool, error) {
+func statsTest(s *table.Snapshot, where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool, error) {
 	sc, err := tableschema.Job(fields)
 	if err != nil {
 		return nil, err
@@ -145,6 +145,11 @@ func statsTest(where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool
 	bound, err := where.Bind(sc)
 	if err != nil {
 		return nil, err
+	}
+	for _, column := range bound.TextDates() {
+		if err := checkDates(s, column); err != nil {
+			return nil, err
+		}
 	}
 	leaves, used := table.Leaves(fields), bound.Leaves()
 	stats := make([]filter.Stats, len(used))
@@ -154,6 +159,26 @@ func statsTest(where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool
 		}
 		return bound.MayTake(stats)
 	}, nil
+}
+
+// checkDates calls filter.CheckDates for a column. A selector is made twice: before the files of the snapshot are read,
+// and afterwards, when they show the values.
+func checkDates(s *table.Snapshot, column string) error {
+	field := table.FieldNamed(s.Fields, column)
+	hasValues := func(p table.PartitionField) bool {
+		return field != nil && p.Source == field.ID && p.Transform == identity
+	}
+	var values []string
+	for i := range s.Files {
+		partition := &s.Files[i].Partition
+		if at := slices.IndexFunc(s.SpecOf(partition.Spec).Fields, hasValues); at >= 0 {
+			values = append(values, string(partition.Values[at]))
+		}
+	}
+	isPartition := slices.ContainsFunc(s.Specs, func(spec table.Spec) bool {
+		return slices.ContainsFunc(spec.Fields, hasValues)
+	})
+	return filter.CheckDates(column, isPartition, values...)
 }
 
 // ofFile returns what a table records about the values of a leaf in a file.

@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -50,7 +51,7 @@ func InPartitions(found []parquet.Found, where string) ([]parquet.Found, error) 
 		return nil, model.Failf(model.ReasonUser,
 			"%w; compaction selects whole partitions, so --where sees only the partition columns", err)
 	}
-	if err := CheckOrdered(bound, paths); err != nil {
+	if err := cmp.Or(CheckOrdered(bound, paths), CheckDates(bound, paths)); err != nil {
 		return nil, err
 	}
 	var vecs []*vector.Vector
@@ -85,6 +86,23 @@ func CheckOrdered(where *filter.Filter, paths []string, blank ...string) error {
 			return model.Failf(model.ReasonUser,
 				"where: column %q is text%s, which has no order of numbers: write '%s' in quotes to compare texts, or give the column a numeric type",
 				column, example, ordered[column])
+		}
+	}
+	return nil
+}
+
+// CheckDates refuses a filter that compares a column of text with now(), unless the names of the files' directories
+// make the column and all of its values are dates. Package prune does the same for tables.
+func CheckDates(where *filter.Filter, paths []string) error {
+	for _, column := range where.TextDates() {
+		var values []string
+		for _, p := range paths {
+			if text, _, ok := hive.Value(p, column); ok {
+				values = append(values, text)
+			}
+		}
+		if err := filter.CheckDates(column, len(values) > 0, values...); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -124,6 +124,11 @@ func (b *builder) checkCondition(text string, all *schema.Schema) ([]string, err
 	if err == nil {
 		err = listing.CheckOrdered(bound, b.out.Input.RelPaths(), blankColumns(b.out.Input, b.out.lacking)...)
 	}
+	isTyped := func(column string) bool { return slices.Contains(model.TypedColumns(b.Job.Types), column) }
+	// Package prune does this check for a table, but knows only the types that the table has.
+	if err == nil && (b.out.Input.Table == nil || slices.ContainsFunc(bound.TextDates(), isTyped)) {
+		err = listing.CheckDates(bound, b.out.Input.RelPaths())
+	}
 	return where.Columns(), err
 }
 
