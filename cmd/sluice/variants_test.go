@@ -16,6 +16,15 @@ import (
 var damagedVariants, errDamagedVariants = os.ReadFile("../../formats/variant/testdata/damaged-b5b0e890.parquet")
 
 var _ = addAdvice(
+	advice{"strings for a column of variants", "if its text is JSON", func(s *scene) {
+		s.parquet("first.parquet", "SELECT 0 id, 1::VARIANT v")
+		s.parquet("new.parquet", `SELECT 1 id, '{"a": 2}' v`)
+		for name, out := range outputKinds {
+			s.must("repartition first.parquet " + out)
+			s.told("repartition new.parquet --mode append " + out).again("--type")
+			s.wantRows("SELECT id, v::JSON FROM "+s.copyOf(name), "0|1", `1|{"a":2}`)
+		}
+	}},
 	advice{"status finds a damaged variant", "repairs such files", func(s *scene) {
 		s.check(errDamagedVariants)
 		s.write("mart/1.parquet", string(damagedVariants))
@@ -106,6 +115,43 @@ func TestVariantsInTables(t *testing.T) {
 		s.must("delete --where id=3 " + name)
 		s.must("repartition --out copy --mode overwrite " + name)
 		s.wantLines(name, s.sql(values+s.table("copy")), s.sql(values+s.table("in")+" WHERE id <> 3"))
+	}
+}
+
+// outputKinds has the name and the options of each kind of output.
+var outputKinds = map[string]string{
+	"mart":                                "--out mart",
+	"delta":                               "--out delta --format delta",
+	"table:db.t --catalog sqlite:///c.db": "--out-table db.t --catalog sqlite:///c.db",
+}
+
+// copyOf returns the rows of a dataset or a table for DuckDB.
+func (s *scene) copyOf(name string) string {
+	s.Helper()
+	s.must("convert --mode overwrite " + name + " copy.parquet")
+	return "'copy.parquet'"
+}
+
+func TestJSONIsAddedToVariants(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.parquet("first.parquet", "SELECT 0::BIGINT id, {n: 1}::VARIANT v")
+	s.sql(`COPY (SELECT i id, [json_object('n', i, 'Z', [1.5, NULL], 'a', '{}'::JSON), '"7"', '7', 'true', NULL, '[[], {}]',
+		to_json(repeat('é"', i)), (SELECT json_group_object('key' || k, k * k * k * k) FROM range(300) r(k))][i % 8 + 1] v
+		FROM range(1, 400) t(i)) TO 'new.json'`)
+	s.write("change.json", `[{"id": 1, "v": {"b": "2026-01-02", "a": -0.25}}]`)
+	s.write("more.csv", "id,v\n-1,\"{\"\"a\"\": [1]}\"\n-2,\n")
+	s.write("bad.csv", "id,v\n-3,word\n")
+	const values = "SELECT id, variant_normalize(v::VARIANT)::JSON FROM "
+	want := append(s.sql(values+"read_json('new.json', columns = {id: 'BIGINT', v: 'JSON'}) WHERE id > 1"),
+		`0|{"n":1}`, `1|{"a":-0.25,"b":"2026-01-02"}`, `-1|{"a":[1]}`, "-2|NULL")
+	for name, out := range outputKinds {
+		s.must("repartition first.parquet " + out)
+		s.wantSaid(s.must("repartition new.json --mode append --verify content "+out), `column "v"`, false)
+		s.must("repartition change.json --mode upsert --unique-by id --execution staged " + out)
+		s.must("repartition more.csv --mode append " + out)
+		s.refused("repartition bad.csv --mode append "+out, exitFailed, "bad.csv", "JSON")
+		s.wantLines(name, s.sql(values+s.copyOf(name)), want)
 	}
 }
 

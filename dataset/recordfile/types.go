@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
@@ -70,9 +71,12 @@ func (r *Reader) typesOf(err error) error {
 	if bad.Version {
 		return model.Failf(model.ReasonInput, "%w; the column has numbers in %s: %s", bad, r.output, advice)
 	}
-	f := model.Failf(model.ReasonInput,
-		"%w; new rows must fit the columns of %s: correct the record, or %s, or %s",
-		bad, r.output, record.RescueAdvice, advice)
+	first := "correct the record"
+	if leaf := r.timesWithoutUnit(bad); leaf != nil && patternOptions(column, bad, false) == "" {
+		first = declared.StoredUnitAdvice(leaf, leaf, bad.Text) + "; if the number is no time, " + first
+	}
+	f := model.Failf(model.ReasonInput, "%w; new rows must fit the columns of %s: %s, or %s, or %s",
+		bad, r.output, first, record.RescueAdvice, advice)
 	if r.wider {
 		f.Type = wider
 	}
@@ -88,16 +92,29 @@ func (r *Reader) timeAdvice(column arrow.Field, bad *record.BadRecord) string {
 	if options := patternOptions(column, bad, r.output == ""); options != "" {
 		return "read it with " + options
 	}
-	if _, err := textvalue.ParseFloat64([]byte(bad.Text)); err != nil {
+	const problem = "a number needs a unit: "
+	switch leaf := r.timesWithoutUnit(bad); {
+	case leaf == nil:
 		return ""
+	case r.output != "":
+		return problem + declared.StoredUnitAdvice(leaf, leaf, bad.Text)
+	default:
+		return problem + declared.UnitAdvice(declared.OptionFor(leaf, declared.TypeName(leaf)), declared.TimeOf(leaf), bad.Text)
 	}
-	option := column.Name + "=" + sqltype.Name(column.Type)
+}
+
+// timesWithoutUnit returns the leaf of a bad value that is a number, if the leaf has times and no unit; else nil.
+func (r *Reader) timesWithoutUnit(bad *record.BadRecord) schema.Node {
 	path := elementIndex.ReplaceAllString(bad.Column, ".element")
-	t, isTime := declared.NewAsked(model.TextOptions{Types: []string{option}}, nil).Time(path)
-	if !isTime || (r.unit != nil && r.unit(path) > 0) {
-		return ""
+	if _, err := textvalue.ParseFloat64([]byte(bad.Text)); err != nil || (r.unit != nil && r.unit(path) > 0) {
+		return nil
 	}
-	return "a number needs a unit: " + declared.UnitAdvice(option, declared.TimeOf(t.Leaf.SchemaNode()), bad.Text)
+	for _, leaf := range parquet.Leaves(r.lane.Parquet) {
+		if n := leaf.SchemaNode(); declared.IsTime(n) && declared.Path(n) == path {
+			return n
+		}
+	}
+	return nil
 }
 
 // patternOptions returns the options that read a value which does not fit a flat column of dates or timestamps; "" if

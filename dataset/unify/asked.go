@@ -29,6 +29,8 @@ func (m *Mapping) Apply(a *declared.Asked, own declared.Columns) {
 	for i := range m.leaves {
 		l := &m.leaves[i]
 		switch {
+		case l.ofJSON != nil && slices.Contains(a.JSON, declared.Path(l.ofJSON.from.SchemaNode())):
+			*l = *l.ofJSON
 		case l.source < 0 && l.constant == nil && !l.nullInPath:
 			m.applyToTimePart(l, a, own)
 		case l.missing || l.from == nil:

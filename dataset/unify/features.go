@@ -17,7 +17,7 @@ func (m *Mapping) Features(empty []bool) (fs []model.Feature) {
 	}
 	for i := range m.leaves {
 		f := m.leaves[i].feature
-		converts := f == model.FeatureDatasetTypes || f == model.FeatureAsText
+		converts := f == model.FeatureDatasetTypes || f == model.FeatureAsText || f == model.FeatureJSONVariants
 		if source := m.leaves[i].source; converts && source >= 0 && source < len(empty) && empty[source] {
 			f = model.FeatureJoinedTypes // which reads a column without values as any type
 		}

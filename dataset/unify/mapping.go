@@ -97,6 +97,8 @@ type leaf struct {
 	limited bool
 	// variant is set if the values are assembled from several leaves of the file.
 	variant *variantSource
+	// ofJSON replaces the leaf of a variant if the user states that the text of the source is JSON.
+	ofJSON *leaf
 }
 
 // inherited are values that follow from the position of a row in its file: first + step * position.
@@ -228,6 +230,10 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 		if group && groupToo {
 			inside, _ := inCollection(n, twin)
 			m.fields(g, gf, next, matched(g, gf, inside))
+			continue
+		}
+		if isUnshredded(n) && (isJSON(twin) || declared.IsText(twin)) {
+			m.variantOfText(g, twin, l)
 			continue
 		}
 		if group { // the file's column must be a leaf without values, otherwise the schemas would not have been merged

@@ -2,7 +2,7 @@
 //
 //	merge.go      merges schemas: names.go matches columns, lists.go lists and maps, widen.go chooses the types
 //	widths.go     finds schemas that differ only in the width of numbers; arrow.go applies widen.go to Arrow types
-//	variants.go   merges and maps variants; variantreader.go reads them
+//	variants.go   merges and maps variants; variantreader.go reads them, jsonvariants.go makes them of JSON
 //	columns.go    selects, replaces and adds columns
 //	mapping.go    determines how the columns of a file become those of the merged schema
 //	file.go       reads a file with the merged schema; reader.go converts its values, text.go prints them
@@ -217,6 +217,8 @@ func (m *merger) node(a, b schema.Node, path string) (schema.Node, error) {
 		return m.variants(ga, gb, rep)
 	case m.pick != nil && !alike:
 		return copyAs(m.pick(a, b), a.Name(), rep)
+	case m.keep && pq.IsVariant(a) && isJSON(b):
+		return unshredded(a, rep)
 	case isA && isB:
 		return m.leaves(leafA, leafB, rep, mismatch)
 	case isA && m.empty[a] && rep != parquet.Repetitions.Repeated:

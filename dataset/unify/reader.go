@@ -265,6 +265,10 @@ func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) er
 	to := r.leaf.column
 	advice := "correct the value, or " + r.dataset.Widen
 	switch asText := "--type " + layout.Quote(to.Path()+"=string"); {
+	case declared.IsTime(to.SchemaNode()) && declared.IsNumber(from.SchemaNode()) && printer(from) != nil:
+		advice = declared.StoredUnitAdvice(from.SchemaNode(), to.SchemaNode(), string(printer(from)(nil, value)))
+	case len(to.ColumnPath()) > 1 && pq.IsVariant(to.SchemaNode().Parent()) && declared.IsText(from.SchemaNode()):
+		advice = JSONAdvice(from.SchemaNode())
 	case r.dataset.Table != nil:
 		advice = tableAdvice(from, to)
 	case slices.Contains(r.dataset.PartitionBy, to.Path()):

@@ -36,6 +36,11 @@ func unshredded(n schema.Node, rep parquet.Repetition) (schema.Node, error) {
 	return variant.Unshredded(n.Name(), rep, n.FieldID())
 }
 
+func isUnshredded(n schema.Node) bool {
+	g, ok := n.(*schema.GroupNode)
+	return ok && pq.IsVariant(g) && len(Leaves(g)) == 2 && g.FieldIndexByName(variant.Value) >= 0
+}
+
 // Variants returns the variants in a node, at any depth.
 func Variants(n schema.Node) (found []schema.Node) {
 	if pq.IsVariant(n) {
@@ -143,7 +148,7 @@ func (m *mapper) variant(want schema.Node, file *schema.GroupNode, l levels) boo
 		if sameShredding(g, file) {
 			return false
 		}
-		if pq.IsVariant(g) && len(Leaves(g)) == 2 && g.FieldIndexByName(variant.Value) >= 0 {
+		if isUnshredded(g) {
 			v.form = encodedForm
 		}
 	}

@@ -19,6 +19,8 @@ type Asked struct {
 	Columns []string
 	// Unions are the paths with model.TypeUnion.
 	Unions []string
+	// JSON are the paths of the leaves that get the type json.
+	JSON []string
 	// DateFormat and TimestampFormat are the patterns of text that becomes a time.
 	DateFormat, TimestampFormat string
 	// Null are the texts that become null instead of a time.
@@ -51,6 +53,9 @@ func NewAsked(o model.TextOptions, late []string) *Asked {
 		for _, leaf := range leavesOf(option) {
 			t := Time{Path: Path(leaf.SchemaNode()), Option: option, Leaf: leaf, Step: stated}
 			delete(a.times, t.Path) // the last option applies
+			if leaf.LogicalType().Equals(schema.JSONLogicalType{}) {
+				a.JSON = append(a.JSON, t.Path)
+			}
 			to := TimeOf(leaf.SchemaNode())
 			if to.Step == 0 || slices.Contains(late, option) {
 				continue

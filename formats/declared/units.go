@@ -3,12 +3,15 @@ package declared
 import (
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -151,15 +154,39 @@ func IsNumber(n schema.Node) bool {
 // UnitAdvice returns the options that state a unit for a value of the option type, which converts numbers to a type.
 // The unit is the one that some of the numbers suggest.
 func UnitAdvice(option string, to Unit, numbers ...string) string {
-	unit := Unit{time.Millisecond, to.From}
-	if likely := textvalue.LikelyUnit(numbers...); likely > 0 && to.From == Epoch {
-		unit.Step = likely
-	} else if to.Step == day {
-		unit = to
-	}
+	unit := likelyUnit(to, numbers)
 	if name, typ := model.CutType(option); unit.Step == time.Nanosecond && (typ == "timestamp" || typ == "timestamp_ntz") {
 		option = name + "=" + typ + "(9)"
 	}
+	return stateUnit(option, unit)
+}
+
+// StoredUnitAdvice is UnitAdvice for a leaf of the input whose numbers must get the type of a leaf of the output.
+func StoredUnitAdvice(leaf, stored schema.Node, numbers ...string) string {
+	return stateUnit(OptionFor(leaf, TypeName(stored)), likelyUnit(TimeOf(stored), numbers))
+}
+
+func likelyUnit(to Unit, numbers []string) Unit {
+	numbers = lists.Of(numbers, func(n string) string { return strings.TrimPrefix(n, "-") }) // times before 1970
+	unit := Unit{time.Millisecond, to.From}
+	exceedsDay := func(text string) bool {
+		n, _ := textvalue.ParseFloat64([]byte(text))
+		return n >= float64(day/unit.Step)
+	}
+	switch likely := textvalue.LikelyUnit(numbers...); {
+	case to.From == Midnight:
+		for unit.Step > time.Nanosecond && slices.ContainsFunc(numbers, exceedsDay) {
+			unit.Step /= 1000
+		}
+	case likely > 0:
+		unit.Step = likely
+	case to.Step == day:
+		return to
+	}
+	return unit
+}
+
+func stateUnit(option string, unit Unit) string {
 	return fmt.Sprintf("--type %s reads %s, and another ending (:s, :ms, :us or :ns) states another unit",
 		layout.Quote(model.WithUnit(option, unit.Step)), unit)
 }

@@ -1,4 +1,4 @@
-// Package variant reads the values of Parquet's type VARIANT.
+// Package variant reads the values of Parquet's type VARIANT, and makes them of JSON.
 //
 // A variant is stored as metadata, which list the keys of its objects, and a value in a binary encoding
 // (VariantEncoding.md of the Parquet format). A writer may shred it: frequent keys then get typed columns, and the

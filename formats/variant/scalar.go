@@ -22,39 +22,51 @@ var primitives = map[string]byte{
 // encoderOf returns nil if variants do not have the type of a column.
 func encoderOf(n *schema.PrimitiveNode) encoder {
 	if t, ok := n.LogicalType().(schema.DecimalLogicalType); ok {
-		return decimalEncoder(t, n.PhysicalType() == parquet.Types.Int32 || n.PhysicalType() == parquet.Types.Int64)
+		isInteger := n.PhysicalType() == parquet.Types.Int32 || n.PhysicalType() == parquet.Types.Int64
+		return decimalEncoder(int(t.Precision()), int(t.Scale()), isInteger)
 	}
 	switch t, ok := primitives[pq.Describe(n)]; {
 	case !ok:
 		return nil
 	case t == typeFalse:
 		return func(dst, v []byte) []byte { return append(dst, (typeFalse-v[0])<<2) }
-	case t == typeString, t == typeBinary:
-		return func(dst, v []byte) []byte {
-			if t == typeString && len(v) <= maxShortString {
-				return append(append(dst, byte(len(v))<<2|basicShortString), v...)
-			}
-			return append(appendUnsigned(append(dst, t<<2), len(v), widths[t]), v...)
-		}
+	case t == typeString:
+		return appendString
+	case t == typeBinary:
+		return func(dst, v []byte) []byte { return appendBytes(dst, t, v) }
 	default:
 		return func(dst, v []byte) []byte { return append(append(dst, t<<2), v[:widths[t]]...) }
 	}
 }
 
-func decimalEncoder(t schema.DecimalLogicalType, littleEndian bool) encoder {
+func appendString(dst, v []byte) []byte {
+	if len(v) <= maxShortString {
+		return append(append(dst, byte(len(v))<<2|basicShortString), v...)
+	}
+	return appendBytes(dst, typeString, v)
+}
+
+func appendBytes(dst []byte, primitive byte, v []byte) []byte {
+	return append(appendUnsigned(append(dst, primitive<<2), len(v), widths[primitive]), v...)
+}
+
+// maxDigits is the precision of the widest decimal.
+const maxDigits = 38
+
+func decimalEncoder(digits, scale int, littleEndian bool) encoder {
 	var primitive byte
-	switch digits := t.Precision(); {
+	switch {
 	case digits <= 9:
 		primitive = typeDecimal4
 	case digits <= 18:
 		primitive = typeDecimal8
-	case digits <= 38:
+	case digits <= maxDigits:
 		primitive = typeDecimal16
 	default:
 		return nil
 	}
 	return func(dst, v []byte) []byte {
-		dst = append(dst, primitive<<2, byte(t.Scale()))
+		dst = append(dst, primitive<<2, byte(scale))
 		var b byte
 		for i := range widths[primitive] - 1 {
 			switch {

@@ -2,8 +2,11 @@ package variant
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -48,6 +51,59 @@ func TestShreddedArraysInAList(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
+}
+
+// printed returns the JSON of the variant for a text.
+func printed(t *testing.T, text []byte) []byte {
+	var a Assembler
+	if err := a.load(AppendMetadata(nil, text)); err != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+	out, err := a.AppendJSON(nil, AppendValue(nil, text), false)
+	if err != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+	return out
+}
+
+func TestJSONBecomesAVariant(t *testing.T) {
+	const integers = "[127,128,-128,-129,32768,2147483648,-9223372036854775808,9223372036854775808]"
+	for text, want := range map[string]string{
+		` {"b": [null, true, false], "a": {"b": {}, "": []}} `: `{"a":{"":[],"b":{}},"b":[null,true,false]}`,
+
+		integers:                          integers,
+		"[-0.001,1.50,0.0,1E2,2.5e-1]":    "[-0.001,1.5,0,100.0,0.25]",
+		"12345678901234567890.1234567890": "12345678901234567890.123456789",
+		`"\u00e9\\\"\ud83d\ude00\uFFFD"`:  "\"é\\\\\\\"😀\ufffd\"",
+		`{"a":1,"\u0061":2}`:              "",
+		`"\ud83d"`:                        "",
+		"1e999":                           "",
+		strings.Repeat("9", 39):           "",
+		"{":                               "",
+		"":                                "",
+
+		strings.Repeat("[", 1002) + strings.Repeat("]", 1002): "",
+	} {
+		if err := CheckJSON([]byte(text)); (err != nil) != (want == "") {
+			t.Errorf("%.50s: got the error %v, want %q", text, err, want)
+		} else if err == nil && string(printed(t, []byte(text))) != want {
+			t.Errorf("%s: got %s, want %s", text, printed(t, []byte(text)), want)
+		}
+	}
+}
+
+func FuzzFromJSON(f *testing.F) {
+	f.Add([]byte(`{"b":[1,-2.50,3e4,null],"a":{"b":"\u00e9\n"}}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if CheckJSON(text) != nil {
+			return
+		}
+		var got, want any
+		err := errors.Join(json.Unmarshal(printed(t, text), &got), json.Unmarshal(text, &want))
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v and %v, want %v", text, got, err, want)
+		}
+	})
 }
 
 func FuzzJSON(f *testing.F) {

@@ -27,12 +27,13 @@ func (j *Job) Keys() Job {
 		InputFormat: j.InputFormat, Schema: j.Schema, TextOptions: j.TextOptions})
 }
 
-// ColumnAsText returns the job that reads one column of the input as text, whatever its values are.
-func (j *Job) ColumnAsText(column string) Job {
+// ColumnAsText returns the job that reads one column of the input as text, whatever its values are. typ is string,
+// or the type of a nested column with strings in it.
+func (j *Job) ColumnAsText(column, typ string) Job {
 	spec := model.JobSpec{Input: j.Input, Format: model.FormatParquet, InputFormat: j.InputFormat,
 		Schema: j.Schema, TextOptions: j.TextOptions, SplitSize: j.SplitSize, MergeSchema: true,
 		OnBadRecord: model.BadRecordSkip, OnBadFile: j.OnBadFile, NoShuffle: true, Select: []string{column}}
-	spec.Types = []string{column + "=string"}
+	spec.Types = []string{column + "=" + typ}
 	return compile(spec)
 }
 

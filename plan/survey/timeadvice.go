@@ -1,9 +1,16 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/input/sample"
@@ -22,16 +29,22 @@ func addValues(ctx context.Context, r *Request, l listing.Listing, failure error
 	if !errors.As(failure, &e) || e.Column == "" {
 		return
 	}
-	rows, err := readAsText(ctx, r, l, r.Job.Renames().Stored(e.Column))
+	rows, err := readAsText(ctx, r, l, r.Job.Renames().Stored(e.Column), cmp.Or(e.Nested, "string"))
 	if err != nil {
+		return
+	}
+	leaf := slices.IndexFunc(parquet.Leaves(rows.Schema.Reading()), func(c *schema.Column) bool {
+		return strings.TrimPrefix(declared.Path(c.SchemaNode()), c.ColumnPath()[0]) == e.Field
+	})
+	if leaf < 0 {
 		return
 	}
 	for _, ref := range sample.Spread(rows.RowGroups(), adviceRowGroups) {
 		most := len(e.Values) + adviceValues
-		err := rows.EachBatch(ctx, ref, []int{0}, func(_ int, b *sample.Batch) error {
-			for row := 0; row < b.Rows && len(e.Values) < most; row++ {
-				if v, ok := b.Vectors[0].Value(row); ok {
-					e.Values = append(e.Values, string(v))
+		err := rows.EachBatch(ctx, ref, []int{leaf}, func(_ int, b *sample.Batch) error {
+			for v, slot := b.Vectors[0], 0; slot < v.NumLevels() && len(e.Values) < most; slot++ {
+				if v.Present(slot) {
+					e.Values = append(e.Values, string(v.Values.At(slot)))
 				}
 			}
 			if len(e.Values) == most {
@@ -46,8 +59,8 @@ func addValues(ctx context.Context, r *Request, l listing.Listing, failure error
 }
 
 // readAsText returns a reader of the input whose only column is one of the files as text.
-func readAsText(ctx context.Context, r *Request, l listing.Listing, column string) (*sample.Reader, error) {
-	job := new(r.Job.ColumnAsText(column))
+func readAsText(ctx context.Context, r *Request, l listing.Listing, column, typ string) (*sample.Reader, error) {
+	job := new(r.Job.ColumnAsText(column, typ))
 	in, err := footers.Read(ctx, footers.Options{FS: r.FS, Job: job, Known: r.Known, Table: r.Table}, l)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -137,6 +138,11 @@ func (r *recordReader) storedType(column string) string {
 	return existing.TypeName(r.Dataset.Column(column))
 }
 
+// hasVariants reports whether a column of the dataset is a variant, or contains one.
+func (r *recordReader) hasVariants(column string) bool {
+	return r.Dataset != nil && r.Dataset.Column(column) != nil && len(unify.Variants(r.Dataset.Column(column))) > 0
+}
+
 // noteMixedKinds adds a note for the columns in which JSON values of several kinds become text, unless the user or the
 // dataset has chosen their type.
 func (r *recordReader) noteMixedKinds(rec *Records, feed *textinfer.Feed) {
@@ -147,7 +153,7 @@ func (r *recordReader) noteMixedKinds(rec *Records, feed *textinfer.Feed) {
 	for _, n := range seen.Mixed {
 		f, _ := seen.Schema.FieldsByName(n.Column)
 		isRead := feed.Read == nil || slices.Contains(feed.Read, n.Column)
-		isChosen := feed.Given[n.Column] != 0 || feed.Stored[n.Column] > textinfer.KindText
+		isChosen := feed.Given[n.Column] != 0 || feed.Stored[n.Column] > textinfer.KindText || r.hasVariants(n.Column)
 		switch {
 		case len(f) != 1 || f[0].Type.ID() == arrow.EXTENSION || !isRead || isChosen:
 		case rec.Copies(n.Column):

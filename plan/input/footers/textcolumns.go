@@ -33,6 +33,9 @@ func (r *recordReader) textColumns(ctx context.Context, sc *schema.Schema, rec *
 				return nil, err
 			}
 		}
+		if sc, err = unify.VariantsAsJSON(sc); err != nil { // the mapping of a task makes variants of them
+			return nil, err
+		}
 	}
 	return r.blankTimes(sc, rec.Blank)
 }

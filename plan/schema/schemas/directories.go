@@ -36,7 +36,7 @@ func (b *builder) fitDirectories() error {
 			continue // periods and parts of timestamps have one spelling
 		}
 		if *p, err = b.Dataset.FitPartition(rows, name, b.origin(name)); err != nil {
-			return err
+			return b.AdviseType(err, name, rows.Schema)
 		}
 		if p.Note != "" {
 			b.out.notes = append(b.out.notes, model.CodePartitioning.Note(p.Note))

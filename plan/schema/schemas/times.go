@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -21,17 +22,25 @@ import (
 // depend on its values, which this step does not read: the caller sets Values before the message is used.
 type NoTimes struct {
 	Column string
-	Values []string
+	// For values in a nested column, Nested is its type with text for all numbers and times, and Field is the rest of
+	// their declared.Path, such as .created.
+	Nested, Field string
+	Values        []string
 
 	problem string
 	advise  func(values []string) string
+	// otherwise is the failure if advise returns "".
+	otherwise error
 }
 
 func (e *NoTimes) Error() string { return e.Unwrap().Error() }
 
 // Unwrap returns the *model.Failure.
 func (e *NoTimes) Unwrap() error {
-	return model.Failf(model.ReasonUser, "%s: %s", e.problem, e.advise(e.Values))
+	if advice := e.advise(e.Values); advice != "" {
+		return model.Failf(model.ReasonUser, "%s: %s", e.problem, advice)
+	}
+	return e.otherwise
 }
 
 // NeedsTimes returns the error for an entry of partition_by that is computed from a column without times.
@@ -65,9 +74,20 @@ func needsUnit(problem string, from *schema.Column, t declared.Time) error {
 	e := &NoTimes{problem: problem, advise: func(values []string) string {
 		return declared.UnitAdvice(t.Option, declared.TimeOf(t.Leaf.SchemaNode()), values...)
 	}}
-	if len(from.ColumnPath()) == 1 {
-		e.Column = from.Name()
-	}
+	return e.inLeaf(from.SchemaNode())
+}
+
+// inLeaf sets the place of the values.
+func (e *NoTimes) inLeaf(leaf schema.Node) *NoTimes {
+	top := declared.Top(leaf)
+	option := declared.Option(top, func(n schema.Node) string {
+		if declared.IsNumber(n) || declared.IsTime(n) {
+			return "string"
+		}
+		return declared.TypeName(n)
+	})
+	e.Column, e.Nested = top.Name(), strings.TrimPrefix(option, top.Name()+"=")
+	e.Field = strings.TrimPrefix(declared.Path(leaf), top.Name())
 	return e
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
 
@@ -83,9 +84,11 @@ func (t *target) merge(fields []table.Field, rows unify.Input) (*schema.Schema, 
 	}
 	merged, err := unify.Fit(columns, rows)
 	if diff := new(parquet.Mismatch); errors.As(err, &diff) {
-		return nil, model.Failf(model.ReasonUser,
+		failure := model.Failf(model.ReasonUser,
 			"column %q is %s in table %s, but %s in this job: %s, or %s",
 			diff.Column, diff.A, t.Name, diff.B, t.purpose.Convert(), t.purpose.LeaveOut("it"))
+		o := schemas.Options{Purpose: t.purpose, Dataset: t.dataset}
+		return nil, o.AdviseType(failure, existing.TopColumn(columns, diff.Column), rows.Schema)
 	}
 	return merged, err
 }

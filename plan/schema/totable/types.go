@@ -32,7 +32,7 @@ func (t *target) noteTypes(o schemas.Options, fit *schemas.Fit, s *table.Snapsho
 	}
 	changes := groups{columns: map[string][]string{}}
 	for leaf, f := range table.Leaves(s.Fields) {
-		if rows.Source(leaf) < 0 {
+		if rows.Source(leaf) < 0 || f.Type.Kind == table.Variant {
 			continue
 		}
 		if from := own.Schema.Column(rows.Source(leaf)); t.changes(from, fit.Schema.Column(leaf)) {

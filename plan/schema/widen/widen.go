@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
@@ -50,6 +51,9 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 	w := &widening{Options: o, fs: fsys, own: own, datasetFooters: datasetFooters, oldTypes: map[string]string{},
 		recoded: recoded}
 	fitted, notes, err := w.fit(ctx)
+	if other, ok := errors.AsType[*existing.OtherType](err); ok {
+		return nil, w.AdviseType(err, other.Column, own.ToAdd.Schema)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +150,8 @@ func (w *widening) applyGivenTypes(ctx context.Context) error {
 func changedLeaves(old, given schema.Node, valueless existing.Valueless) (changes, converts bool) {
 	converts = true
 	_, err := unify.Blend(old, given, func(a, b schema.Node) schema.Node {
-		if !valueless.All(a) && existing.TypeName(a) != existing.TypeName(b) {
+		isJSONForVariant := parquet.IsVariant(a) && existing.TypeName(b) == "json"
+		if !valueless.All(a) && !isJSONForVariant && existing.TypeName(a) != existing.TypeName(b) {
 			changes = true
 			converts = converts && (unify.Converts(a, b) || unify.ConvertsIfAsked(a, b))
 		}
@@ -170,9 +175,13 @@ func (w *widening) refuseType(option string, old schema.Node, converts bool) err
 		advice = fmt.Sprintf("--widen --type %s converts the old values and writes their files again; or %s",
 			quote.Word(option), advice)
 	}
-	return &GivenTypeError{model.Failf(model.ReasonUser,
+	var failure error = model.Failf(model.ReasonUser,
 		"type: %s: column %q is %s in the output %s, and readers need one type for all files: %s", option, old.Name(),
-		existing.TypeName(old), w.Job.Out, advice)}
+		existing.TypeName(old), w.Job.Out, advice)
+	if !converts && len(declared.Parts(old)) > 0 { // another field than that of the option may need a type, too
+		failure = w.AdviseType(failure, old.Name(), w.own.ToAdd.Schema)
+	}
+	return &GivenTypeError{failure}
 }
 
 // retype gives a column of the dataset another type.
@@ -246,9 +255,10 @@ func (w *widening) widen(ctx context.Context, column string, refusal error) (err
 		}
 		both, err := unify.Join(part, joined)
 		if diff := new(parquet.Mismatch); errors.As(err, &diff) {
-			return model.Failf(model.ReasonUser,
+			failure := model.Failf(model.ReasonUser,
 				"widen: column %q is %s in %s, and %s in %s: no type can store the values of both; convert the column in the input, %s",
 				diff.Column, diff.A, w.old.Files[k.FirstFile].Path, diff.B, others, w.Dataset.Advice(old, joined.Schema))
+			return w.AdviseType(failure, column, w.own.ToAdd.Schema)
 		}
 		if err != nil {
 			return err
