@@ -62,7 +62,8 @@ def test_the_index_of_a_series_is_no_part_of_the_key(orders: Path, name: str | N
 def test_readers_find_the_columns_after_a_delete_of_all_rows(orders: Path) -> None:
     before = pl.read_parquet(orders / "**/*.parquet", hive_partitioning=True).schema
     sluice.delete(orders, "id > 0")
-    assert pl.read_parquet(orders / "**/*.parquet").schema == before
+    assert pl.read_parquet(orders / "**/*.parquet", hive_partitioning=True).schema == before
+    assert pl.read_parquet(orders).schema == before
     assert list(pd.read_parquet(orders).columns) == ORDERS.column_names
 
 
