@@ -210,6 +210,7 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history) (
 		return nil, err
 	}
 	p.Survey = p.WithNotes(append(p.Job.NotesOnTime(), r.OldFile.WarnOfColumns(p.Survey)...)...)
+	p.noteUnusedOptions()
 	if p.Changes, err = rowchange.Search(ctx, fsys, p.Survey, r.Search); err != nil {
 		return nil, err
 	}

@@ -64,6 +64,8 @@ var (
 
 	modeSummary = flagSummary{"mode",
 		"if DIR has data: error (default), append, overwrite, overwrite_partitions or ignore"}
+	uniqueSummary = flagSummary{"unique-by",
+		"keep one row for each value of COLUMNS: the last, or the one with the highest --newest-by"}
 	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
@@ -82,6 +84,7 @@ var commonFlags = map[string][]flagSummary{
 		{"select", "keep or rename COLUMNS, such as 'id, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"sort-within", "sort all rows by COLUMNS, such as 'ts desc'"},
+		uniqueSummary,
 		{"file-name-column", "add a column NAME with each row's file path"},
 		{"merge-schema", "accept input files with different schemas"},
 		{"type", "set a column's type, such as zip=string"},
@@ -93,12 +96,11 @@ var commonFlags = map[string][]flagSummary{
 		{"mode", "if FILE exists: error (default) or overwrite"},
 		{"format", "parquet, csv, ndjson, json-array or arrow"},
 		compressionSummary,
-		{"compression-level", "use zstd level N: 1 (default) to 22"},
 		{"row-group-rows", "write row groups of N rows"},
 		dryRunSummary,
 	}, machineSummaries),
 	"repartition": slices.Concat(jobSummaries, []flagSummary{
-		{"max-rows-per-file", "write at most N rows to a file"},
+		uniqueSummary,
 		{"file-name", "name files by PATTERN, such as data-{file}.csv"},
 		dryRunSummary, machineSummaries[0], clusterSummary,
 	}),

@@ -118,7 +118,7 @@ func newRows(ctx context.Context, r survey.Request, out output.Output) (s *surve
 	case err != nil && isEmptyDay(ctx, &r, to != nil, err):
 		return r.Idle("the input has no rows"), nil
 	case err == nil && s.Nothing == "" && to == nil && r.Purpose.Writes():
-		return s.WithNotes(noteOnEnding(&s.Job)...), nil
+		return s.WithNotes(noteOnEnding(s)...), nil
 	}
 	return s, err
 }
@@ -186,13 +186,20 @@ func isEmptyDay(ctx context.Context, r *survey.Request, toTable bool, failure er
 	return err == nil && len(old) == 0
 }
 
-// noteOnEnding returns a note for a directory that is named like a file of another format than that of its files.
-func noteOnEnding(job *compiled.Job) model.Notes {
+// noteOnEnding returns a warning for a directory that is named like a file of another format than that of its files.
+// Whoever adds files to such a directory has chosen to keep it, and gets only a note.
+func noteOnEnding(s *survey.Survey) model.Notes {
+	job := &s.Job
 	named, ok := formats.OfOutput(job.Out)
 	if !ok || named == job.Format {
 		return nil
 	}
-	return model.Notes{model.CodeNamedLikeFile.Notef("%s is a directory with %s files, despite its name: use "+
-		"--single-file to write one %s file with this name, or --format %s to write such files into the directory",
-		path.Base(job.Out), job.Format, named, named)}
+	note := model.CodeNamedLikeFile.Warningf("%s is a directory with %s files, despite its name: to write one %s file, "+
+		"remove the directory and repeat the job with --single-file; --format %[3]s writes such files into a directory",
+		path.Base(job.Out), job.Format, named)
+	if s.Schema.Dataset != nil {
+		note = model.CodeNamedLikeFile.Notef("%s is a directory with %s files, despite its name", path.Base(job.Out),
+			job.Format)
+	}
+	return model.Notes{note}
 }

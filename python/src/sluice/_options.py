@@ -184,6 +184,8 @@ def as_arguments(message: str) -> str:
 
     def name(m: re.Match[str]) -> str:
         argument = (m[1] or "").replace("-", "_")
+        if argument in ("single_file", "csv_bom"):
+            return argument + "=True"
         return argument if argument in known else m[0]
 
     return _COMMAND_OR_FLAG.sub(name, message)
