@@ -22,6 +22,37 @@ var _ = addAdvice(
 		s.wantSame(before, "mart")
 		s.wantNumFiles("mart", 2)
 	}},
+	advice{"the command merge for one file", "combines files", func(s *scene) {
+		s.write("a.csv", "id\n1\n")
+		s.write("b.csv", "id\n2\n")
+		s.told("merge").from("`sluice convert").follow("INPUT...", "a.csv b.csv", "FILE", "all.parquet")
+		s.wantRows("FROM 'all.parquet'", "1", "2")
+	}},
+	advice{"the command sort", "sorts all rows into one file", func(s *scene) {
+		s.write("a.csv", "id\n2\n3\n1\n")
+		s.told("sort").follow("INPUT", "a.csv", "FILE", "sorted.parquet", "COLUMNS", "id")
+		s.wantRows("SELECT list(id) FROM 'sorted.parquet'", "[1, 2, 3]")
+	}},
+	advice{"the command sample", "writes the first N rows", func(s *scene) {
+		s.write("a.csv", "id\n2\n3\n1\n")
+		s.told("sample").follow("INPUT", "a.csv", "FILE", "some.parquet", " N", " 2")
+		s.wantRows("FROM 'some.parquet'", "2", "3")
+	}},
+	advice{"the command diff", "two files or datasets have the same rows", func(s *scene) {
+		s.repeatedOrders()
+		s.told("diff").follow(" A", " orders.csv", " B", " mart")
+	}},
+	advice{"a sort in place of newest-by", "orders the rows after", func(s *scene) {
+		s.write("orders.csv", "id,version\n1,2\n1,1\n2,1\n")
+		r := s.told("repartition orders.csv --out mart --mode overwrite --unique-by id --sort-within 'version desc'").
+			again("--newest-by")
+		s.wantInMart("version", "1|2", "2|1")
+		s.wantSaid(r, s.says, false)
+		s.wantSaid(s.must("repartition orders.csv --out other --unique-by id --sort-within 'id desc'"), s.says, false)
+		for _, verb := range []string{"repartition", "convert", "compact"} {
+			s.wantSaid(s.must(verb+" -h"), "--newest-by", true)
+		}
+	}},
 	advice{"the command dedupe", "` keeps one row of each key", func(s *scene) {
 		s.repeatedOrders()
 		s.told("dedupe mart").follow("DIR", "mart", "COLUMNS", "id")

@@ -19,7 +19,12 @@ const (
 
 // misnamedCommands has the advice for words that are no commands.
 var misnamedCommands = map[string]string{
-	"upsert": upsertAdvice, "merge": upsertAdvice + "; `sluice compact DIR` merges small files", "update": upsertAdvice,
+	"upsert": upsertAdvice, "update": upsertAdvice,
+	"merge": upsertAdvice + "; `sluice compact DIR` merges small files; `sluice convert INPUT... FILE` combines files " +
+		"into one",
+	"sort":   "`sluice convert INPUT FILE --sort-within COLUMNS` sorts all rows into one file",
+	"diff":   "`sluice verify A B` checks whether two files or datasets have the same rows",
+	"sample": "`sluice convert INPUT FILE --limit N` writes the first N rows; " + headAdvice,
 	"dedupe": dedupeAdvice, "dedup": dedupeAdvice, "deduplicate": dedupeAdvice, "distinct": dedupeAdvice,
 	"unique": dedupeAdvice, "uniq": dedupeAdvice,
 	"remove": deleteAdvice, "erase": deleteAdvice, "forget": deleteAdvice, "purge": deleteAdvice,
