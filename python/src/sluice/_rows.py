@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import IO, Any
 
 from sluice._ahead import in_order
+from sluice._dicts import is_dicts, table_of_dicts
 from sluice._errors import InvalidJobError
 from sluice._misfits import check_names, misfit
 from sluice._pandas import IndexRule, PandasFrames
@@ -49,7 +50,7 @@ def is_frame(data: object) -> bool:
 
 def chunks_of(data: object) -> Iterator[object]:
     """Returns the parts of an argument that are written one after the other."""
-    if is_frame(data):
+    if is_frame(data) or is_dicts(data):
         return iter((data,))
     if library(data) == "polars" and hasattr(data, "collect"):  # a LazyFrame
         return iter(data.collect_batches() if hasattr(data, "collect_batches") else (data.collect(),))
@@ -64,7 +65,7 @@ def chunks_of(data: object) -> Iterator[object]:
         )
     raise TypeError(
         f"the rows are a {type(data).__name__}: want a DataFrame of Polars or pandas, a table of pyarrow, "
-        "a relation of DuckDB, a DataFrame of Dask, or an iterator of them"
+        "a relation of DuckDB, a DataFrame of Dask, a list of dicts, or an iterator of them"
     )
 
 
@@ -107,8 +108,9 @@ class Rows:
         self._lock = threading.Lock()
 
     def write(self, chunk: object) -> None:
-        if not is_frame(chunk):
-            raise TypeError(f"chunk {self.chunks + 1} is a {type(chunk).__name__}, not a DataFrame or an Arrow table")
+        if not is_frame(chunk) and not is_dicts(chunk):
+            hint = ": put dicts that are rows into a list" if isinstance(chunk, Mapping) else ""
+            raise TypeError(f"chunk {self.chunks + 1} is a {type(chunk).__name__}, not a DataFrame or an Arrow table{hint}")
         with self._lock:
             self.chunks += 1
             if self._form is None:
@@ -261,6 +263,8 @@ class ArrowForm:
         self._writer = self._pa.ipc.new_stream(self._to, schema)
 
     def write(self, to: Pipe, chunk: Any, number: int) -> int:
+        if is_dicts(chunk):
+            chunk = table_of_dicts(self._pa, chunk, number, self._types if self._schema is None else self._schema.names)
         # Any other producer may fill the memory of a batch with the rows of the next one.
         complete = is_pandas(chunk) or isinstance(chunk, self._pa.Table)
         rows = 0

@@ -49,7 +49,7 @@ def write_dataset(
     of your threads append or upsert to the same output, they take turns.
 
     Args:
-        data: A pandas or Polars DataFrame, a pyarrow table, a DuckDB relation, or anything else with
+        data: A pandas or Polars DataFrame, a pyarrow table, a DuckDB relation, a list of dicts, or anything else with
             `__arrow_c_stream__`. You can also pass an iterator of these, which does not have to fit in memory.
         out: A directory, a URL or a Delta table. Pass format="delta" to create a Delta table, or single_file=True to
             write one file. For Iceberg, pass out_table="db.events" and catalog instead.
@@ -153,7 +153,7 @@ class Writer:
         self._process.expected_rows = rows
 
     def write(self, chunk: object) -> None:
-        """Adds a DataFrame, an Arrow table or a record batch. If this raises, the whole write is discarded."""
+        """Adds a DataFrame, an Arrow table or batch, or a list of dicts. If this raises, the whole write is discarded."""
         if self._ended:
             raise ValueError("the writer is closed")
         self._guard(lambda: self._rows.write(chunk))

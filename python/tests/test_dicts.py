@@ -1,0 +1,76 @@
+# sluice:part python
+"""Lists of dicts, and arguments that users of pandas expect to work in another way."""
+
+from __future__ import annotations
+
+import datetime as dt
+import shutil
+import warnings
+from pathlib import Path
+from typing import Any
+
+import duckdb
+import pandas as pd
+import pytest
+
+import sluice
+
+
+def rows(out: Path) -> list[Any]:
+    return duckdb.sql(f"FROM '{out}/*.parquet' ORDER BY id").fetchall()
+
+
+def test_dicts_get_the_keys_of_all_rows(out: Path) -> None:
+    sluice.write_dataset([{"id": 1, "at": {"x": 1}}, {"price": 2.5, "id": 2}, {"id": 3, "price": 4, "at": {"y": "a"}}], out)
+    sluice.write_dataset([{"id": 2, "price": 7, "at": None}], out, mode="upsert", unique_by="id")
+    assert rows(out) == [(1, {"x": 1, "y": None}, None), (2, None, 7.0), (3, {"x": None, "y": "a"}, 4.0)]
+
+
+def test_a_page_of_dicts_may_lack_a_column(out: Path) -> None:
+    pages = [[{"id": 1, "name": "a"}], [{"id": 2, "price": 3}]]
+    with pytest.raises(sluice.InvalidJobError, match="chunk 2: column 'price' is not in the schema"):
+        sluice.write_dataset(iter(pages), out)
+    sluice.write_dataset(iter(pages), out, schema={"price": "float64"})
+    assert rows(out) == [(1, "a", None), (2, None, 3.0)]
+
+
+@pytest.mark.parametrize(
+    ("data", "message"),
+    [
+        ([{"id": 1}, {"id": "x"}], "column 'id'"),
+        ([{"id": 2**70}], "column 'id'"),
+        ([{"id": dt.date(2026, 1, 1)}, {"id": dt.datetime(2026, 1, 1, 12)}], "dates and times without a zone"),
+        ([{1: 1}], "the key 1 is no text"),
+        ([{"id": 1}, 2], "row 1 is a int"),
+        (iter([{"id": 1}]), "into a list"),
+    ],
+)
+def test_dicts_that_make_no_table_are_refused(out: Path, data: object, message: str) -> None:
+    with pytest.raises((TypeError, sluice.InvalidJobError), match=message):
+        sluice.write_dataset(data, out)
+    assert not out.exists()
+
+
+FRAME = pd.DataFrame({"city": ["Köln"], "share": [1.125]})
+
+
+def test_options_for_reading_get_a_warning(tmp_path: Path) -> None:
+    with pytest.warns(sluice.SluiceWarning) as caught:
+        sluice.write_dataset(FRAME, tmp_path / "x.csv", single_file=True, encoding="cp1252", decimal=",")
+    encoding, decimal = (str(w.message) for w in caught)
+    assert encoding.startswith("encoding has no effect")
+    assert "csv_bom=True" in encoding
+    assert decimal.startswith("decimal has no effect")
+    assert duckdb.read_csv(str(tmp_path / "x.csv")).fetchall() == [("Köln", 1.125)]
+
+
+def test_a_directory_with_the_name_of_a_file_gets_a_warning(tmp_path: Path) -> None:
+    out = tmp_path / "x.csv"
+    with pytest.warns(sluice.SluiceWarning, match="remove the directory and repeat the job with single_file=True"):
+        sluice.write_dataset(FRAME, out)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        sluice.write_dataset(FRAME, out, mode="append")
+        shutil.rmtree(out)
+        sluice.write_dataset(FRAME, out, single_file=True)
+    assert duckdb.read_csv(str(out)).fetchall() == [("Köln", 1.125)]
