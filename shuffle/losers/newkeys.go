@@ -26,12 +26,17 @@ func emptyIsNull(p *model.Partitioning) (columns []string) {
 	return columns
 }
 
-// Keyed has an answer for each item in which every row has a key. Its error is the one that a search would return.
+// Keyed has an answer for each item in which every row has a key, and every delete a version. Its error is the one that
+// a search would return.
 var Keyed = inspect.Kind[bool]{Name: "keyed", Read: checkKeys}
 
 func checkKeys(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split) (bool, error) {
 	key := KeyOf(&conf.Spec, &conf.Partitioning)
-	s, err := newScanner(fsys, conf, scanParams{Rule: Newest, Side: builds, By: key.By, EmptyIsNull: key.EmptyIsNull})
+	p := scanParams{Rule: Newest, Side: builds, By: key.By, EmptyIsNull: key.EmptyIsNull}
+	if conf.Deletes != nil {
+		p.NewestBy = key.NewestBy
+	}
+	s, err := newScanner(fsys, conf, p)
 	if err != nil {
 		return false, err
 	}

@@ -138,6 +138,11 @@ func (b *builder) selected() (names []string) {
 	if len(b.Job.Select) > 0 {
 		names = slices.Concat(b.Job.Select, b.out.TimeParts)
 	}
+	if excluded := b.Job.ExcludedColumns(); len(excluded) > 0 { // the * stands for the columns that deletes lack, too
+		for _, name := range lists.Without(lists.Filter(b.feedColumns(), b.out.Lacks), excluded) {
+			names = lists.AppendNew(names, name)
+		}
+	}
 	for _, text := range b.out.TimeParts {
 		column := model.DirectoryColumn(text)
 		if !model.IsExtendedPart(text) || !b.out.Input.InPaths(column) || b.followsOutput(text) {

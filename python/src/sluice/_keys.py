@@ -87,6 +87,7 @@ class JobOptions(TLSOptions, total=False):
     replace_where: str
     unique_by: Names
     newest_by: Names
+    delete_where: str
     refill: bool
     max_rows_per_file: int
     row_group_size: Size
@@ -185,6 +186,7 @@ class LayoutOptions(TLSOptions, total=False):
     replace_where: str
     unique_by: Names
     newest_by: Names
+    delete_where: str
     refill: bool
     max_rows_per_file: int
     row_group_size: Size
@@ -539,6 +541,7 @@ class ReadOptions(StoreOptions, total=False):
     prefer: Literal["path", "file"]
     file_name_column: str
     hive_types: Names
+    limit: int
     plain_files: bool
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
