@@ -288,6 +288,11 @@ func (f *Filter) MayTake(stats []Stats) bool {
 	return may
 }
 
+// TakesNulls reports whether a row passes the filter if all its columns are null.
+func (f *Filter) TakesNulls() bool {
+	return f.MayTake(lists.Of(f.leaves, func(int) Stats { return Stats{Rows: 1, Nulls: 1} }))
+}
+
 // TakesAll reports whether each of some rows passes the filter. stats belong to Leaves.
 func (f *Filter) TakesAll(stats []Stats) bool {
 	holds, _ := f.root.must(stats)

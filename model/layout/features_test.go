@@ -120,12 +120,11 @@ var decisions = map[string]decision{
 
 	"JobSpec.Limit": ignored(planned),
 
-	"JobSpec.DeleteWhere":     ignored(planned),
-	"JobConf.Deletes":         needs(model.FeatureFeedDeletes),
-	"TableWriting.HasDeletes": needs(model.FeatureFeedDeletes),
-	"FeedDeletes.Where":       ignored("it is a part of JobConf.Deletes, which needs a feature"),
-	"FeedDeletes.Required":    ignored("it is a part of JobConf.Deletes, which needs a feature"),
-	"FeedDeletes.Unmarked":    ignored("it is a part of JobConf.Deletes, which needs a feature"),
+	"JobSpec.DeleteWhere":  ignored(planned),
+	"JobConf.Deletes":      needs(model.FeatureFeedDeletes),
+	"FeedDeletes.Where":    ignored("it is a part of JobConf.Deletes, which needs a feature"),
+	"FeedDeletes.Required": ignored("it is a part of JobConf.Deletes, which needs a feature"),
+	"FeedDeletes.Unmarked": ignored("it is a part of JobConf.Deletes, which needs a feature"),
 
 	"JobConf.SlicesAll": needs(model.FeatureSlices),
 	"ReduceRange.From":  ignored("only a job with JobConf.SlicesAll has it"),
@@ -463,6 +462,8 @@ func TestFeaturesOfValues(t *testing.T) {
 		{model.JobConf{Reading: model.Reading{Dialects: []model.Dialect{{LineEnd: "\r"}}}}, nil},
 		{model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{Derived: []string{"day(ts)"}}}},
 			[]model.Feature{model.FeatureDerived, model.FeatureTables}},
+		{model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{HasDeletes: true}}},
+			[]model.Feature{model.FeatureFeedDeletes, model.FeatureTables}},
 		{model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{Lengths: []model.LeafLength{{Max: 3}}}}},
 			[]model.Feature{model.FeatureTables, model.FeatureTextLengths}},
 		{model.JobConf{Reading: model.Reading{Dialects: []model.Dialect{{LineEnd: "\r\r\n"}}}},

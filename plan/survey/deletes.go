@@ -7,35 +7,29 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
 )
 
 // deletesOf returns how the deletes among the rows of an upsert are found; nil if it has none.
 func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, error) {
-	d := &model.FeedDeletes{Where: s.Schema.DeleteWhere(&s.Job)}
-	if d.Where == "" {
-		return nil, nil
-	}
-	marks, err := s.bindDeletes(d.Where)
-	if err != nil {
+	marks, err := s.Schema.DeleteFilter(&s.Job)
+	if marks == nil || err != nil {
 		return nil, err
 	}
-	in := s.Schema.Input
+	d, in := &model.FeedDeletes{Where: s.Schema.DeleteWhere(&s.Job)}, s.Schema.Input
 	if s.Table != nil {
 		d.Required = unify.RequiredColumns(s.Schema.Columns)
 	}
 	if in.Records != nil {
 		d.Required = append(d.Required, in.Records.Required...)
 	}
-	if !marks.MayTake(lists.Of(marks.Leaves(), func(int) filter.Stats { return filter.Stats{Rows: 1, Nulls: 1} })) {
+	if !marks.TakesNulls() {
 		return d, nil // a file that lacks the columns is read with nulls, which are no deletes
 	}
 	names, paths := s.Job.MarkColumns(), make([]string, len(in.Files))
@@ -55,30 +49,18 @@ func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, 
 	return d, err
 }
 
-func (s *Survey) bindDeletes(where string) (marks *filter.Filter, _ error) {
-	e, err := filter.Parse(where)
-	if err == nil {
-		marks, err = e.Bind(s.Schema.Reading())
-	}
-	return marks, compiled.OfDeleteWhere(err)
-}
-
 // unlessDeletes returns the columns that a file lacks, or only those of the key if all its rows are deletes.
 func (s *Survey) unlessDeletes(ctx context.Context, file int, lacked []schema.Node) ([]schema.Node, error) {
 	f := &s.Files()[file]
 	if len(lacked) == 0 || s.Deletes == nil || slices.Contains(s.Deletes.Unmarked, f.Path) {
 		return lacked, nil
 	}
-	marks, err := s.bindDeletes(s.Deletes.Where)
+	marks, err := s.Schema.DeleteFilter(&s.Job)
 	rows := s.Rows()
-	var deletes []uint32
 	for i := 0; i < len(f.RowGroups) && err == nil; i++ {
 		err = rows.EachBatch(ctx, sample.RowGroup{File: file, Index: i}, marks.Leaves(), func(_ int, b *sample.Batch) error {
-			deletes = marks.Select(b.Vectors, b.Rows, 0, deletes[:0])
-			for _, row := range b.Selected {
-				if _, isDelete := slices.BinarySearch(deletes, row); !isDelete {
-					return sample.ErrEnough
-				}
+			if len(sample.Without(b.Selected, marks.Select(b.Vectors, b.Rows, 0, nil))) > 0 {
+				return sample.ErrEnough
 			}
 			return nil
 		})

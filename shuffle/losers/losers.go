@@ -66,7 +66,7 @@ type Unit struct {
 // Chunk has a Unit for each of the row groups or ranges of a model.SplitChunk.
 type Chunk struct {
 	Units []Unit
-	// Decides reports that one of the rows has won or lost against another row, or matches.
+	// Decides reports that one of the rows has won or lost against another row, matches, or is a delete.
 	Decides bool
 }
 

@@ -158,10 +158,10 @@ func decideByMap(rule Rule, key Key, rows []*modelRow) (counts model.RowChanges)
 			}
 			switch {
 			case r == best && r.deletes && hasStored:
-				r.lost = true
+				r.lost, r.decides = true, true
 				counts.Deleted++
 			case r == best && r.deletes:
-				r.lost = true
+				r.lost, r.decides = true, true
 				counts.Unmatched++
 			case r.lost && r.stored:
 				counts.Removed++

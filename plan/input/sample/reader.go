@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/columns/vector"
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -207,26 +206,4 @@ func (r *Reader) rowsOfBatch(rows int64, leaves []int, leafBytes func(leaf int) 
 	bytes := 1 + lists.Sum(leaves, func(leaf int) int64 { return max(leafBytes(leaf), 0) })
 	// All long values of a chunk can be within one usual batch.
 	return max(min(most, min(rows, footers.BatchRows)*smallBatchBytes/bytes), 1)
-}
-
-// filterLeaves returns the job's filter, nil if it has none, and the given leaves followed by those that the filter
-// reads.
-func (r *Reader) filterLeaves(leaves []int) (*filter.Filter, []int, error) {
-	where, err := r.Schema.Filter(r.Job)
-	if err != nil || where == nil {
-		return nil, leaves, err
-	}
-	return where, slices.Concat(leaves, where.Leaves()), nil
-}
-
-// take sets the rows that pass the filter; without a filter, all rows do.
-func (b *Batch) take(where *filter.Filter, vecs []*vector.Vector) {
-	b.Selected = b.Selected[:0]
-	if where != nil {
-		b.Selected = where.Select(vecs, b.Rows, 0, b.Selected)
-		return
-	}
-	for row := range b.Rows {
-		b.Selected = append(b.Selected, uint32(row))
-	}
 }

@@ -63,7 +63,7 @@ func (r *taskReader) eachBatch(ctx context.Context, c model.SplitChunk, leaves [
 	b.Vectors = vecs[:len(leaves)]
 	deliver := func(rows int) error {
 		b.FirstRow, b.Rows = b.FirstRow+int64(b.Rows), rows
-		b.take(r.where, vecs[len(leaves):])
+		b.take(selection{where: r.where}, vecs[len(leaves):])
 		return cmp.Or(do(b), ctx.Err())
 	}
 	for ended := false; err == nil && !ended; {

@@ -73,3 +73,15 @@ func (s *Schema) DeleteWhere(job *compiled.Job) string {
 	}
 	return spelledAs(job, s.Reading())
 }
+
+// DeleteFilter returns DeleteWhere for the leaves of Reading; nil if the input has no deletes.
+func (s *Schema) DeleteFilter(job *compiled.Job) (marks *filter.Filter, _ error) {
+	if !s.marked {
+		return nil, nil
+	}
+	e, err := filter.Parse(s.DeleteWhere(job))
+	if err == nil {
+		marks, err = e.Bind(s.Reading())
+	}
+	return marks, compiled.OfDeleteWhere(err)
+}
