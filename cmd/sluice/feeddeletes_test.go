@@ -92,6 +92,10 @@ func TestOnlyADeleteMayBeNullInARequiredColumn(t *testing.T) {
 	s.wantFeed("repartition c.json --schema schema.sql"+applyFeed, [5]int64{1, 0, 1, 0, 0})
 	s.parquet("d.parquet", "FROM (VALUES ('D', 4, 2, 'Wels', [1]), ('U', 5, 3, 'Ried', NULL)) t(Op, id, v, city, tags)")
 	s.refused("repartition d.parquet"+applyFeed, exitUsage, "d.parquet: row 2", `column "tags" is null`)
+	s.parquet("empty.parquet", "SELECT 'U' AS Op, 4 AS id, 2 AS v, '' AS city, [1] AS tags")
+	if r := s.try("repartition empty.parquet" + applyFeed); r.code == 0 || !strings.Contains(r.stderr, "not nullable") {
+		t.Errorf("an empty text is null in a partition, but got %+v", r)
+	}
 	s.write("e.json", `{"Op":"U","id":4,"v":2,"city":null,"tags":[]}`+"\n")
 	s.refused("repartition e.json --out other --schema schema.sql"+strings.TrimPrefix(applyFeed, " --out mart"), exitUsage,
 		"e.json: row 1", `column "city" is null`)

@@ -153,7 +153,7 @@ func (t *target) checkPartitionColumns(job *compiled.Job, rows *schema.Schema, c
 }
 
 // partitionsOf returns how tasks compute the partitions of a table. columns is the schema of its fields.
-func partitionsOf(s *table.Snapshot, columns *schema.Schema) (*schemas.Table, error) {
+func partitionsOf(s *table.Snapshot, columns *schema.Schema, hasDeletes bool) (*schemas.Table, error) {
 	out := &schemas.Table{KeepColumns: s.PartitionsInFiles}
 	leaves := table.Leaves(s.Fields)
 	for _, f := range currentSpec(s) {
@@ -171,8 +171,10 @@ func partitionsOf(s *table.Snapshot, columns *schema.Schema) (*schemas.Table, er
 			name = leaves[leaf].Name
 		}
 		out.PartitionBy = append(out.PartitionBy, name)
+		// A sample reads the null of a delete as an empty text. The commit refuses such a text in any other row.
+		emptyIsNull := s.Format == model.TableDelta && (!hasDeletes || !leaves[leaf].Required)
 		out.Fields = append(out.Fields, model.PartitionField{Source: columns.Column(leaf).ColumnPath(),
-			Transform: f.Transform, EmptyIsNull: s.Format == model.TableDelta})
+			Transform: f.Transform, EmptyIsNull: emptyIsNull})
 	}
 	return out, nil
 }

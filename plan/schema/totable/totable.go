@@ -109,7 +109,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	if fit.Schema, err = tableschema.Job(snapshot.Fields); err != nil {
 		return nil, nil, err
 	}
-	if fit.Table, err = partitionsOf(snapshot, fit.Schema); err != nil {
+	if fit.Table, err = partitionsOf(snapshot, fit.Schema, own.HasDeletes()); err != nil {
 		return nil, nil, err
 	}
 	computed, err := t.setTimeParts(ctx, o, fit, snapshot, own)
