@@ -29,7 +29,8 @@ func TestTextPartitionsAreComparedWithTheCurrentDate(t *testing.T) {
 		s.refused("head "+name+" --where 'note < current_date'", exitUsage, `"note" is text`)
 		s.must("repartition odd.parquet --mode append " + out)
 		for _, line := range []string{"delete " + name + " --where" + old, "compact " + name + " --where" + old,
-			"head " + name + " --where" + old, "repartition today.parquet --mode overwrite " + out + " --replace-where" + recent} {
+			"head " + name + " --where" + old,
+			"repartition today.parquet --mode overwrite " + out + " --replace-where" + recent} {
 			s.refused(line, exitUsage, `has the text "20200101"`)
 		}
 	}

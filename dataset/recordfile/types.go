@@ -93,14 +93,15 @@ func (r *Reader) timeAdvice(column arrow.Field, bad *record.BadRecord) string {
 		return "read it with " + options
 	}
 	const problem = "a number needs a unit: "
-	switch leaf := r.timesWithoutUnit(bad); {
-	case leaf == nil:
+	leaf := r.timesWithoutUnit(bad)
+	if leaf == nil {
 		return ""
-	case r.output != "":
-		return problem + declared.StoredUnitAdvice(leaf, leaf, bad.Text)
-	default:
-		return problem + declared.UnitAdvice(declared.OptionFor(leaf, declared.TypeName(leaf)), declared.TimeOf(leaf), bad.Text)
 	}
+	if r.output != "" {
+		return problem + declared.StoredUnitAdvice(leaf, leaf, bad.Text)
+	}
+	option := declared.OptionFor(leaf, declared.TypeName(leaf))
+	return problem + declared.UnitAdvice(option, declared.TimeOf(leaf), bad.Text)
 }
 
 // timesWithoutUnit returns the leaf of a bad value that is a number, if the leaf has times and no unit; else nil.
