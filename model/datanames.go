@@ -47,7 +47,7 @@ func (s *JobSpec) normalizeDataNames() {
 	if slices.Contains(Formats, format) {
 		s.Format, s.Compression = cmp.Or(s.Format, format), cmp.Or(s.Compression, compression)
 	}
-	if s.Format == FormatCSV && (ending == ".tsv" || ending == ".tab") {
+	if s.Format == FormatCSV && hasTabs(ending) {
 		s.CSVOutDelimiter = cmp.Or(s.CSVOutDelimiter, "\t")
 	}
 	if s.FileName.HasValue() && len(s.PartitionBy) > 0 {

@@ -19,6 +19,10 @@ const (
 	FormatAvro    Format = "avro" // only for input
 	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
 	FormatJSONArray Format = "json-array"
+	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with tabs,
+	// and by FormatNDJSON.
+	FormatTSV  Format = "tsv"
+	FormatJSON Format = "json"
 )
 
 // Formats are the formats that jobs write, and InputFormats those that they read, in the order of messages.
@@ -36,6 +40,33 @@ var Endings = map[string]Format{
 	".feather": FormatArrow,
 	".avro":    FormatAvro,
 }
+
+// normalizeFormat replaces the second name of the output's format.
+func (s *JobSpec) normalizeFormat() {
+	switch s.Format {
+	case FormatJSON:
+		s.Format = FormatNDJSON
+	case FormatTSV:
+		s.Format, s.CSVOutDelimiter = FormatCSV, cmp.Or(s.CSVOutDelimiter, "\t")
+	}
+}
+
+// normalizeInputFormat does the same for the input. The output's format must be known, apart from that of a single file.
+func (s *JobSpec) normalizeInputFormat() {
+	switch s.InputFormat {
+	case FormatJSON:
+		s.InputFormat = FormatNDJSON
+	case FormatTSV:
+		ending, named, _ := FileName(s.Out).stated()
+		writesCSV := s.Format == FormatCSV || (s.SingleFile && named == FormatCSV)
+		if writesCSV && s.CSVDelimiter == "" && (!s.SingleFile || !hasTabs(ending)) {
+			s.CSVOutDelimiter = cmp.Or(s.CSVOutDelimiter, ",") // CSVDelimiter would apply to the output, too
+		}
+		s.InputFormat, s.CSVDelimiter = FormatCSV, cmp.Or(s.CSVDelimiter, "\t")
+	}
+}
+
+func hasTabs(ending string) bool { return ending == ".tsv" || ending == ".tab" }
 
 // compressions are the values of --compression that each format supports.
 var compressions = map[Format][]string{

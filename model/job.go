@@ -376,7 +376,9 @@ func (s *JobSpec) Normalize() {
 		s.Mode = ModeOverwritePartitions
 	}
 	s.normalizeReplaceWhere()
+	s.normalizeFormat()
 	s.normalizeDataNames()
+	s.normalizeInputFormat()
 	s.Compression = CodecName(s.Compression)
 	s.OnBadFile = cmp.Or(s.OnBadFile, BadFileFail)
 	s.Verify = cmp.Or(s.Verify, VerifyRows)

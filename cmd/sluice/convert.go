@@ -97,7 +97,7 @@ Manual: docs/guides/convert.md`,
 	f := c.Flags()
 	f.Lookup("out").Usage = "write to `FILE`, and treat all arguments as inputs"
 	f.Lookup("mode").Usage = "`MODE`: what to do if FILE exists: error (default) or overwrite"
-	f.Lookup("format").Usage = "`FORMAT`: write parquet, csv, ndjson, json-array or arrow (default: from the extension of FILE; csv on standard output)"
+	f.Lookup("format").Usage = "`FORMAT`: write parquet, csv, tsv, ndjson (or json), json-array or arrow (default: from the extension of FILE; csv on standard output)"
 	f.Lookup("sort-within").Usage = "sort all rows by `COLUMNS`, such as 'ts desc, id'"
 	f.Lookup("shuffle-rows").Usage = "write the rows in random order; the same `SEED`, such as 42, gives the same order"
 	a.runsJob(c, &j)

@@ -282,8 +282,9 @@ func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.option(c, sectionText, "csv_out_delimiter",
 		"separate the fields of CSV output with `CHAR` (default: --csv-delimiter, or else a comma)")
 	j.option(c, sectionFiles, "format",
-		"`FORMAT` of the output: parquet (default), csv, ndjson, arrow, delta (creates a Delta table) or json-array (only for a single file)",
-		append(valuesOf(model.Formats...), string(model.FormatJSONArray), string(model.FormatDelta))...)
+		"`FORMAT` of the output: parquet (default), csv, tsv, ndjson (or json), arrow, delta (creates a Delta table) or json-array (only for a single file)",
+		slices.Concat(valuesOf(model.Formats...),
+			valuesOf(model.FormatTSV, model.FormatJSON, model.FormatJSONArray, model.FormatDelta))...)
 }
 
 // bindInputFormats defines the flags about the formats of input files.
@@ -325,8 +326,8 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionInput, "exclude",
 		"skip input files and directories that match `PATTERN`, such as '*.txt' or archive; repeatable")
 	j.option(c, sectionInput, "input_format",
-		"`FORMAT` of the input: parquet, csv, ndjson, arrow or avro (default: detected)",
-		valuesOf(model.InputFormats...)...)
+		"`FORMAT` of the input: parquet, csv, tsv, ndjson (or json), arrow or avro (default: detected)",
+		append(valuesOf(model.InputFormats...), valuesOf(model.FormatTSV, model.FormatJSON)...)...)
 	j.option(c, sectionInput, "schema",
 		"take the schema of CSV, JSON or Arrow input from `FILE` (.yaml, .sql or .parquet) instead of inferring it")
 	j.option(c, sectionInput, "on_bad_record",

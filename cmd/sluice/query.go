@@ -55,7 +55,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	q.option(c, sectionInput, "plain_files", plainFilesHelp)
 	q.bindFiles(c)
 	q.bindFormats(c)
-	f.Lookup("format").Usage = "`FORMAT` of the result: csv, parquet, ndjson, json-array or arrow (default: parquet with --out DIR, csv in a pipe, and a table in a terminal)"
+	f.Lookup("format").Usage = "`FORMAT` of the result: csv, tsv, parquet, ndjson (or json), json-array or arrow (default: parquet with --out DIR, csv in a pipe, and a table in a terminal)"
 	q.flags.bind(f)
 	q.bindShare(c)
 	q.bindExecution(c)

@@ -49,7 +49,7 @@ var (
 		{"type", "set a column's type, such as zip=string"},
 		{"exclude", "skip files that match PATTERN"},
 		{"file-name-column", "add a column NAME with each row's file path"},
-		{"input-format", "read parquet, csv, ndjson, arrow or avro"},
+		{"input-format", "read parquet, csv, tsv, ndjson, arrow or avro"},
 	}
 	serverSummaries = []flagSummary{
 		{"listen", "listen on HOST:PORT"},
@@ -66,7 +66,7 @@ var (
 		"if DIR has data: error (default), append, overwrite, overwrite_partitions or ignore"}
 	uniqueSummary = flagSummary{"unique-by",
 		"keep one row for each value of COLUMNS: the last, or the one with the highest --newest-by"}
-	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
+	formatSummary      = flagSummary{"format", "write parquet, csv, tsv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
 	duckDBSummary      = flagSummary{"duckdb", "run queries with the DuckDB executable at PATH"}
@@ -94,7 +94,7 @@ var commonFlags = map[string][]flagSummary{
 		{"encoding", "read text in the encoding NAME, such as cp1252"},
 		{"date-format", "PATTERN of dates in text, such as %m/%d/%Y"},
 		{"mode", "if FILE exists: error (default) or overwrite"},
-		{"format", "parquet, csv, ndjson, json-array or arrow"},
+		{"format", "parquet, csv, tsv, ndjson, json-array or arrow"},
 		compressionSummary,
 		{"row-group-rows", "write row groups of N rows"},
 		dryRunSummary,

@@ -489,3 +489,11 @@ def test_a_json_array(tmp_path: Path) -> None:
     sluice.convert(tmp_path / "in.jsonl", tmp_path / "out.json", format="json-array")
     rows = json.loads((tmp_path / "out.json").read_text())
     assert rows == [{"id": 1, "rating": 4}, {"id": 2, "rating": "not rated"}]
+
+
+def test_tsv_and_json_are_formats() -> None:
+    sluice.convert("more.csv", "tabs.out", format="tsv")
+    assert Path("tabs.out").read_text() == MORE.replace(",", "\t")
+    sluice.convert("tabs.out", "lines.out", input_format="tsv", format="json")
+    assert duckdb.sql("select id, shop from read_ndjson('lines.out')").fetchall() == [(4, "north")]
+    assert sluice.read("lines.out", input_format="json").num_rows == 1
