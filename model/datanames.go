@@ -73,7 +73,7 @@ func (s *JobSpec) problemOfDataNames() string {
 	switch {
 	case !p.FromData():
 	case store != "" || s.NamesOutTable() || s.SparkTable != "" || changesDataset:
-		return "{value} and {input} are for a job that fills a new or empty plain directory once, " +
+		return "{value} and {input} are for a job that fills or overwrites a plain directory, " +
 			"and not for a bucket, a table or a dataset that jobs change"
 	case p.HasValue() && len(s.PartitionBy) != 1:
 		return "{value} needs exactly one column in --partition-by"

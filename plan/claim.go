@@ -18,6 +18,8 @@ import (
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/output/guard"
 	"github.com/sluice-engine/sluice/plan/output/replace"
+	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/shuffle/sink"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -95,6 +97,9 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	if err := guard.Listed(ctx, fsys, p.Survey, listed); err != nil {
 		return err
 	}
+	if p.Names, err = r.replacedNames(p, listed); err != nil {
+		return err
+	}
 	var notes model.Notes
 	if j.Replacement, notes, err = r.replacement(p, listed); err != nil {
 		return err
@@ -113,6 +118,19 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	return r.confirmHistory(ctx, fsys, p, before)
 }
 
+// replacedNames returns layout.Replacement.Names.
+func (r *Request) replacedNames(p *Plan, listed publish.Prepared) (string, error) {
+	if !p.Job.OverwritesByName() || len(publish.Content(listed.Old)) == 0 {
+		return "", nil
+	}
+	inputs := []*survey.Survey{p.Survey}
+	if p.queries != nil {
+		inputs = p.queries.Inputs()
+	}
+	// Older coordinators would take the old files for those of another program.
+	return sink.NamesOf(&p.Tasks.Conf), cmp.Or(guard.NoInputIn(&p.Job, inputs), r.AllRead(model.VersionScale))
+}
+
 // placeEmptyFile chooses the partition that gets a file if the job leaves its output without rows.
 func (r *Request) placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
 	if r.AllRead(model.VersionScale) == nil { // older coordinators would take the file for one with rows
@@ -127,7 +145,7 @@ func (r *Request) placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error
 // list returns the files of an output, under the claim if the job runs. Otherwise Out is "" if they are not known.
 func (r *Request) list(ctx context.Context, fsys vfs.FS, p *Plan) (listed publish.Prepared, err error) {
 	o := publish.Order{Out: p.Job.Out, Mode: tableformat.OutputOf(p.Job.Spec()).Mode,
-		Replaces: replace.RemovesData(p.Findings)}
+		FileName: p.Job.FileName, Replaces: replace.RemovesData(p.Findings)}
 	switch {
 	case r.Claimer != nil:
 		return r.Claimer.Claim(ctx, p, o)

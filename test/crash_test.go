@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"debug/buildinfo"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -50,6 +51,42 @@ func TestKilledAtEveryChange(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestKilledWhileNamesAreReplaced does the same for an overwrite with {value}, whose new files have the names of old
+// ones. A directory that stays prevents the exchange of the output.
+func TestKilledWhileNamesAreReplaced(t *testing.T) {
+	t.Parallel()
+	killable, stride := killableProgram(t), 3
+	if os.Getenv("SLUICE_CRASHES") == "all" {
+		stride = 1
+	}
+	old, in := smallData(t, 0, 30), smallData(t, 1000, 60)
+	before, after := idsIn(t, old), idsIn(t, in)
+	for _, other := range []string{"notes.txt", "more/notes.txt"} {
+		for at, killed := 0, true; killed; at += stride {
+			j := newJob(t)
+			flags := []string{"--partition-by", "kind", "--file-name", "{value}", "--mode", "overwrite"}
+			j.mustRepartition(t, old, flags...)
+			kept := filepath.Join(j.out, other)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(kept), 0o777), os.WriteFile(kept, []byte("x"), 0o666)); err != nil {
+				t.Fatal(err)
+			}
+			c := exec.CommandContext(t.Context(), killable, j.arguments(in, flags...)...)
+			c.Env = append(environment(t), "SLUICE_CRASH_AT="+strconv.Itoa(at), "SLUICE_CRASH_UNDER="+filepath.Dir(j.out)+"/")
+			text, err := c.CombinedOutput()
+			if killed = err != nil; killed && !strings.Contains(err.Error(), "killed") {
+				t.Fatalf("killed at %d: %v\n%s", at, err, text)
+			}
+			sluice(t, "gc", filepath.Dir(j.out), "--older-than", "0").mustExit(t, 0)
+			if got := idsIn(t, j.out); got != after && (!killed || got != before) {
+				t.Errorf("with %s, killed at %d: the output holds %s, want %s or %s", other, at, got, before, after)
+			}
+			if _, err := os.Stat(kept); err != nil {
+				t.Errorf("killed at %d: %v", at, err)
+			}
+		}
 	}
 }
 

@@ -87,5 +87,5 @@ func TestNamesFromDataThatAreRefused(t *testing.T) {
 	} {
 		s.refused("repartition in --out out "+options, exitUsage, words)
 	}
-	s.refused("repartition in --out full --mode overwrite --file-name '{input}-{uuid}'", exitUsage, "new or empty")
+	s.refused("repartition in --out full --mode append --file-name '{input}-{uuid}'", exitUsage, "cannot add")
 }

@@ -68,7 +68,11 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 			return err
 		}
 	}
-	if err := l.nameFiles(ctx, a.Manifests, left, l.originalsOf(a), a.Conf.Spec.NoFsync); err != nil {
+	postponed, err := l.postponeNames(&a.Replacement)
+	if err == nil && !postponed {
+		err = l.nameFiles(ctx, a.Manifests, left, l.originalsOf(a), a.Conf.Spec.NoFsync)
+	}
+	if err != nil {
 		return err
 	}
 	// The first check keeps readers from finding removed rows. This one covers the time in which the names were synced.
@@ -87,7 +91,7 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 func (l places) prepareOthers(a commit.StepArgs, remove, now []layout.OldFile, left Left) error {
 	switch r := &a.Replacement; {
 	case r.Spares:
-		return l.keepSpared(Changed(now, remove))
+		return l.keepSpared(Changed(now, remove), SparedBy(r))
 	case r.Scope == layout.ScopeAll: // no file is kept
 		return nil
 	}
@@ -109,6 +113,19 @@ func (l places) prepareOthers(a commit.StepArgs, remove, now []layout.OldFile, l
 		return errors.Join(notIf(cannotBe, err), l.publishInPlace())
 	}
 	return nil
+}
+
+// postponeNames reports whether the files must get their names after the commit point: without an exchange each would
+// replace the old file with its name, which an undo could not bring back. The new directory is the sign for that, as it
+// is after an exchange has failed, so that earlier releases can finish the publication, too.
+func (l places) postponeNames(r *layout.Replacement) (bool, error) {
+	if r.Names == "" {
+		return false, nil
+	}
+	if whole, err := l.exchanges(); whole || err != nil {
+		return false, err
+	}
+	return true, errors.Join(l.fs.MkdirAll(l.next()), l.fs.SyncDir(l.stage()), l.fs.SyncDir(l.side))
 }
 
 // nameFiles gives the files their final names, unless they have them already, in the output or in the directory that is

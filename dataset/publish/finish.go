@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -115,7 +116,16 @@ func (l places) finishInPlace(ctx context.Context, rec *record) error {
 	if err := l.exchangeParts(rec); err != nil {
 		return err
 	}
-	if err := l.removeOld(l.out, rec.Remove); err != nil {
+	old := rec.Remove
+	if rec.ReusesNames { // where times are coarse, a new file can look like the one that it has replaced
+		added, err := l.added(rec.Manifests)
+		if err != nil {
+			return err
+		}
+		isNew := lists.Set(added)
+		old = lists.Filter(old, func(f layout.OldFile) bool { return !isNew[f.Path] })
+	}
+	if err := l.removeOld(l.out, old); err != nil {
 		return err
 	}
 	dirs := map[string]bool{}

@@ -5,19 +5,21 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // checkNames refuses files that would replace each other, or a file that has arrived in a directory since the plan.
-func (l places) checkNames(p model.FileName, added []model.StagedFile) error {
+func (l places) checkNames(p model.FileName, added []model.StagedFile, replaced []layout.OldFile) error {
 	if err := CheckDifferentNames(p, added); err != nil || !p.LacksUUID() {
 		return err
 	}
+	isReplaced := pathSet(replaced)
 	for _, f := range added {
 		taken, err := exists(l.fs, filepath.Join(l.out, f.Final))
 		if err != nil {
 			return err
 		}
-		if taken {
+		if taken && !isReplaced[f.Final] {
 			return model.Failf(model.ReasonConflict,
 				"another program has written %s in the output %s while the job ran: nothing was published", f.Final, l.out)
 		}

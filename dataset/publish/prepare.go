@@ -22,6 +22,8 @@ type Order struct {
 	Token string // the content of the share token file
 	Out   string // absolute
 	Mode  model.Mode
+	// FileName determines which other modes a refusal recommends.
+	FileName model.FileName
 	// Replaces reports that the job replaces data files although its mode is model.ModeAppend.
 	Replaces bool
 	// Allowed, if set, reports whether the job may write to a directory outside of the output and its parent.

@@ -31,6 +31,8 @@ type record struct {
 	Compaction bool `json:"compaction,omitempty"`
 	// ChangesRows is that of layout.Replacement, for the same process.
 	ChangesRows bool `json:"changes_rows,omitempty"`
+	// ReusesNames reports that new files can have the names of old ones, and are not in the output before the commit point.
+	ReusesNames bool `json:"reuses_names,omitempty"`
 }
 
 // sparesWriters is commit.StepArgs.SparesWriters.
@@ -47,14 +49,14 @@ func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure Meas
 		return commit.StepResult{}, err
 	}
 	// These checks precede the record, so that a refusal has nothing to undo.
-	if err := l.checkNames(a.Conf.Spec.FileName, added); err != nil {
+	if err := l.checkNames(a.Conf.Spec.FileName, added, a.Replacement.Files); err != nil {
 		return commit.StepResult{}, err
 	}
 	if err := l.refuseLinks(&a.Replacement); err != nil {
 		return commit.StepResult{}, err
 	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests, Compaction: a.Compacts(),
-		ChangesRows: a.Replacement.ChangesRows}
+		ChangesRows: a.Replacement.ChangesRows, ReusesNames: a.Replacement.Names != ""}
 	removed, err := Removed(a, added)
 	if err != nil {
 		return commit.StepResult{}, err

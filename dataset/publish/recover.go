@@ -17,7 +17,7 @@ func (l places) Recover(context.Context) error {
 	case commit.RecoverFinish:
 		err = l.finish(context.Background())
 	case commit.RecoverUndo:
-		err = l.undo(rec.Manifests)
+		err = l.undo(rec.Manifests, rec.ReusesNames)
 	}
 	if err != nil {
 		return err

@@ -37,7 +37,8 @@ func scopeOf(a commit.StepArgs, added []string) (scope.Test, error) {
 	case layout.ScopeSelected:
 		return scope.Of(r.Condition)
 	case layout.ScopeAll:
-		return func(file string) (bool, error) { return !r.Spares || !IsSpared(file), nil }, nil
+		isSpared := SparedBy(r)
+		return func(file string) (bool, error) { return !r.Spares || !isSpared(file), nil }, nil
 	}
 	return nil, model.Failf(model.ReasonInternal, "unknown scope %q of a replacement", a.Replacement.Scope)
 }
@@ -128,6 +129,9 @@ func CheckLate(a commit.StepArgs, now []layout.OldFile, added []string) error {
 		return err
 	}
 	known, own := byPath(a.Replacement.Files), lists.Set(added)
+	if a.Replacement.Names != "" { // until the commit point, a file with the name of a new one is another program's
+		own = nil
+	}
 	for _, f := range now {
 		if f.IsLink && leadsIntoScope(f.Path, inScope, added) {
 			return RefuseLink(a.Conf.Out, f.Path)

@@ -21,21 +21,24 @@ const NothingToIgnore = "the output is not empty, and the mode is ignore"
 
 // Admit decides whether the mode of a job permits an output that contains the files old. nothing is the reason why the
 // job has nothing to do, or "".
-func Admit(mode model.Mode, out string, old []layout.OldFile) (nothing string, err error) {
-	if mode != model.ModeError && mode != model.ModeIgnore {
+func Admit(o Order, old []layout.OldFile) (nothing string, err error) {
+	if o.Mode != model.ModeError && o.Mode != model.ModeIgnore {
 		return "", nil
 	}
 	old = Content(old)
+	advice := "add to these files with --mode append, or replace them with --mode overwrite"
 	switch {
-	case len(old) > 0 && mode == model.ModeError:
-		return "", model.Failf(model.ReasonConflict,
-			"output %s is not empty (%s, such as %s): choose another --out, add to these files with --mode append, or "+
-				"replace them with --mode overwrite",
-			out, model.NumberOf(int64(len(old)), "file"), old[0].Path)
-	case len(old) > 0 && mode == model.ModeIgnore:
+	case len(old) == 0:
+		return "", nil
+	case o.Mode == model.ModeIgnore:
 		return NothingToIgnore, nil
+	case o.FileName.FromData():
+		advice = "or replace the files that fit --file-name with --mode overwrite"
+	case o.FileName.LacksUUID():
+		advice = "or add {uuid} to --file-name, and use --mode append or --mode overwrite"
 	}
-	return "", nil
+	return "", model.Failf(model.ReasonConflict, "output %s is not empty (%s, such as %s): choose another --out, %s",
+		o.Out, model.NumberOf(int64(len(old)), "file"), old[0].Path, advice)
 }
 
 // InUse is the cause of the conflict with other jobs that write to an output: what a job waits for.
@@ -93,7 +96,7 @@ func Listed(o Order, old []layout.OldFile) (p Prepared, err error) {
 			p.Tables = tableformat.Among(o.Out, old)
 		}
 	}
-	p.Nothing, err = Admit(o.Mode, o.Out, old)
+	p.Nothing, err = Admit(o, old)
 	return p, err
 }
 

@@ -3,6 +3,7 @@ package publish
 import (
 	"errors"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,6 +42,22 @@ func IsSpared(file string) bool {
 	return !isWriters && !rowsName().MatchString(name) && hasSuffix(name)
 }
 
+// SparedBy returns the test for the files that an overwrite of a whole output leaves.
+func SparedBy(r *layout.Replacement) func(file string) bool {
+	if r.Names == "" {
+		return IsSpared
+	}
+	names := regexp.MustCompile(r.Names) // the plan has made it from quoted text
+	return func(file string) bool {
+		top, _, isNested := strings.Cut(file, "/")
+		ofOutput := !isNested || top == ".." || strings.Contains(top, "=")
+		if file == successFile || isDescription(file) || (ofOutput && commit.IsSummary(file)) {
+			return false // they describe the old files
+		}
+		return !names.MatchString(file) || strings.Contains("/"+file, "/.") || strings.Contains("/"+file, "/_")
+	}
+}
+
 // hasSuffix reports whether a name states a type of file. A compression, a date or a number states none.
 func hasSuffix(name string) bool {
 	return name[0] == '.' || typeSuffix().MatchString(compressionSuffix().ReplaceAllString(name, ""))
@@ -57,8 +74,8 @@ func RepositoryOf(file string) string {
 
 // keepSpared ensures that the spared files among those of an output are there at all times. Those in its own directory
 // are linked into the new output. With any other one, such as a repository, the output is not exchanged.
-func (l places) keepSpared(now []layout.OldFile) error {
-	spared := slices.DeleteFunc(slices.Clone(now), func(f layout.OldFile) bool { return !IsSpared(f.Path) })
+func (l places) keepSpared(now []layout.OldFile, isSpared func(string) bool) error {
+	spared := lists.Filter(now, func(f layout.OldFile) bool { return isSpared(f.Path) })
 	if len(spared) == 0 {
 		return nil
 	}

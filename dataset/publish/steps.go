@@ -60,7 +60,7 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		// finished.
 		var settled bool
 		if res.Committed, settled, err = l.outcome(a); err == nil && !settled {
-			err = l.undo(a.Manifests)
+			err = l.undo(a.Manifests, a.Replacement.Names != "")
 		}
 	case commit.Cleanup:
 		if a.Conf.StagingDir != "" {

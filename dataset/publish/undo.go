@@ -10,13 +10,13 @@ import (
 
 // undo removes the final names of files. It may be called only before the commit point. If the output was to be
 // exchanged, cleanup removes the new output as a whole; otherwise undo removes the files that have their names in the
-// output.
-func (l places) undo(manifests []model.ManifestRef) error {
+// output. With reusesNames there are none, and the files with these names are the old ones.
+func (l places) undo(manifests []model.ManifestRef, reusesNames bool) error {
 	whole, err := l.exchanges()
 	if err != nil {
 		return err
 	}
-	if whole {
+	if whole || reusesNames {
 		return l.removeRecord()
 	}
 	dirs := map[string]bool{}

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -211,6 +213,15 @@ func (v *view) add(l places) error {
 	l.side = rec.Side
 	if whole, err := l.exchanges(); whole || err != nil {
 		return err
+	}
+	if rec.ReusesNames {
+		if !committed {
+			return nil
+		}
+		if renaming, err := exists(l.fs, l.next()); renaming || err != nil { // no choice of files is the old or the new data
+			return cmp.Or(err, error(model.Failf(model.ReasonIO, "job %s is replacing the files in %s one by one: try "+
+				"again, or run `sluice gc %s` if that job has died", l.job, l.out, quote.Word(l.out))))
+		}
 	}
 	pending := false
 	if committed {

@@ -114,3 +114,6 @@ func (j *Job) Operation() table.Mode {
 	}
 	return table.Append
 }
+
+// OverwritesByName reports whether the job replaces only the files that fit its pattern with {value} or {input}.
+func (j *Job) OverwritesByName() bool { return j.Replaces == ReplaceAll && j.FileName.FromData() }

@@ -3,12 +3,16 @@ package sink
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -54,4 +58,21 @@ func inputName(file string) string {
 		name = string(hive.AppendEscaped(nil, []byte(name)))
 	}
 	return cmp.Or(name, noData)
+}
+
+// NamesOf returns a regular expression for the paths that a pattern with {value} or {input} gives the files of a job,
+// whatever its rows are. The codec in the name of a Parquet file follows the input, so any codec fits.
+func NamesOf(c *model.JobConf) string {
+	p := c.Spec.FileName
+	name := strings.NewReplacer(`\{value\}`, `[^/]+`, `\{input\}`, `[^/]+`, `\{task\}`, `\d{5,}`, `\{file\}`, `z?\d{3,}`,
+		`\{uuid\}`, `[0-9a-f-]{36}`).Replace(regexp.QuoteMeta(string(p)))
+	ending := regexp.QuoteMeta(endingAfter(p, endingOf(c)))
+	if ending != "" && !c.RecordOutput() {
+		codecs := lists.Of(slices.Sorted(maps.Values(fileSuffix)), regexp.QuoteMeta)
+		ending = "(" + strings.Join(codecs, "|") + `)\.parquet`
+	}
+	if !p.HasValue() {
+		name = strings.Repeat(`[^/]+=[^/]*/`, len(c.Partitioning.PartitionBy)) + name
+	}
+	return "^" + name + ending + "$"
 }

@@ -3,12 +3,14 @@ package guard
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -28,7 +30,7 @@ func Listed(ctx context.Context, fsys vfs.FS, s *survey.Survey, p publish.Prepar
 }
 
 // checkFileName refuses a pattern without a UUID if the output has files, which old lists. A new file could take the
-// name of an old one, and a publication relies on having both at the same time.
+// name of an old one, and a publication relies on having both at the same time, unless it overwrites by name.
 func checkFileName(job *compiled.Job, old []layout.OldFile) error {
 	if !needsNoFiles(job.FileName) || job.NeedsEmpty() {
 		return nil
@@ -37,12 +39,38 @@ func checkFileName(job *compiled.Job, old []layout.OldFile) error {
 	if len(old) == 0 {
 		return nil
 	}
+	if job.FileName.FromData() && slices.ContainsFunc(old, func(f layout.OldFile) bool { return publish.IsMarker(f.Path) }) {
+		return model.Failf(model.ReasonUser, "file_name: %q is for a plain directory, and %s is a dataset that remembers "+
+			"earlier jobs: choose another --out", job.FileName, job.Out)
+	}
+	if job.OverwritesByName() {
+		return nil
+	}
 	if job.FileName.FromData() {
-		return model.Failf(model.ReasonUser, "file_name: %q needs a new or empty directory, and %s has files, such as %s: "+
-			"choose another --out", job.FileName, job.Out, old[0].Path)
+		return model.Failf(model.ReasonUser, "file_name: %q cannot add to a directory, and %s has files, such as %s: "+
+			"choose another --out, or replace the files that fit the pattern with --mode overwrite", job.FileName, job.Out,
+			old[0].Path)
 	}
 	return model.Failf(model.ReasonUser, "file_name: %q has no {uuid}, which only a new or empty directory permits, and "+
 		"%s has files, such as %s: add {uuid}, or choose another --out", job.FileName, job.Out, old[0].Path)
+}
+
+// NoInputIn refuses an overwrite by name that reads a file of its output, by whatever pattern or link.
+func NoInputIn(job *compiled.Job, inputs []*survey.Survey) error {
+	out := listing.Resolve(job.Out)
+	for _, s := range inputs {
+		for _, f := range s.Files() {
+			if listing.IsBelow(out, listing.Resolve(f.Path)) {
+				return holdsInput(job, f.Path)
+			}
+		}
+	}
+	return nil
+}
+
+func holdsInput(job *compiled.Job, input string) error {
+	return model.Failf(model.ReasonUser, "output %s holds the input %s, which a file named %q could replace: "+
+		"choose another --out", job.Out, input, job.FileName)
 }
 
 func needsNoFiles(p model.FileName) bool { return p.LacksUUID() || p.FromData() }

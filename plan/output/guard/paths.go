@@ -31,6 +31,9 @@ func Paths(job *compiled.Job) error {
 	to := listing.Resolve(job.Out)
 	for _, input := range job.Input {
 		in := listing.Resolve(input)
+		if job.FileName.FromData() && (listing.Replaces(input, job.Out) || listing.IsBelow(to, in)) {
+			return holdsInput(job, input)
+		}
 		if job.Replaces == compiled.ReplaceAll && listing.Replaces(input, job.Out) {
 			continue
 		}

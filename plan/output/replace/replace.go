@@ -23,6 +23,8 @@ import (
 type Findings struct {
 	*survey.Survey
 	Changes *rowchange.Result
+	// Names is that of layout.Replacement.
+	Names string
 }
 
 // rulesOf returns the replacement of a job, which has its files only with ChangesRows. It is the
@@ -45,7 +47,8 @@ func rulesOf(s Findings) (r layout.Replacement) {
 		}
 	case job.Replaces == compiled.ReplaceAll:
 		r.Scope, r.Spares = layout.ScopeAll, s.Table == nil
-		r.Filtered = s.FiltersPartitions() && !listing.ReplacesInput(job)
+		r.Names = s.Names
+		r.Filtered = s.FiltersPartitions() && !listing.ReplacesInput(job) && !job.OverwritesByName()
 		r.DropsKeys = !readsOnlyOutput(job)
 		r.KeepsRows = readsOnlyOutput(job) && job.Where == "" && job.OnBadFile != model.BadFileSkip &&
 			job.OnBadRecord != model.BadRecordSkip && !r.Supersedes
@@ -78,6 +81,8 @@ func OfFiles(s Findings, old []layout.OldFile) (r layout.Replacement, notes mode
 	}
 	switch {
 	case s.Nothing != "" && !s.Job.Again: // it changes only its read list
+	case r.Names != "":
+		r.Files, notes = fitting(s, old, publish.SparedBy(&r))
 	case r.Spares:
 		r.Files, notes, err = overwritten(s, old, r.DropsKeys)
 	case s.Job.NeedsEmpty():
