@@ -24,7 +24,7 @@ func isExclusion(term string) bool { return exclusionText().MatchString(term) }
 func excludedBy(term string) []string {
 	m := exclusionText().FindStringSubmatch(term)
 	return lists.Of(listedName().FindAllString(m[1]+m[2], -1), func(name string) string {
-		return unquoteName(strings.TrimSpace(name))
+		return UnquoteName(strings.TrimSpace(name))
 	})
 }
 

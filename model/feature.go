@@ -83,6 +83,8 @@ const (
 	FeatureNamedParts Feature = "named_parts"
 	FeatureRenames    Feature = "renames"
 	FeatureConditions Feature = "conditions"
+	// FeatureFields is needed for a Rename of a field, whose column other executors would fill with nulls.
+	FeatureFields Feature = "fields"
 	// FeatureSortOrders is needed for the orders that a user gives. With it, SplitChunk.SortMin is a key in that order.
 	FeatureSortOrders Feature = "sort_orders"
 

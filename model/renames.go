@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
-// Rename gives a top-level column of the input another name.
+// Rename gives a top-level column of the input another name. If a file has no such column, From can be the dotted path of
+// a field of a structure, which then becomes a column; see Renames.PathOf.
 type Rename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -74,6 +75,26 @@ func (all Renames) Stored(name string) string {
 		return Displaced(name)
 	}
 	return name
+}
+
+// PathOf returns the path of the field that a column is made from in files that lack it; "" if there is none.
+func (all Renames) PathOf(name string) string {
+	for _, r := range all {
+		if r.To == name && !r.Loose && strings.Contains(r.From, ".") {
+			return r.From
+		}
+	}
+	return ""
+}
+
+// Parents returns the names that a job has for the columns with which the results of PathOf begin.
+func (all Renames) Parents() (names []string) {
+	for _, r := range all {
+		if first, _, ok := strings.Cut(all.PathOf(r.To), "."); ok {
+			names = append(names, all.Of(UnquoteName(first)))
+		}
+	}
+	return names
 }
 
 // Displaced returns the name that a job has for a column of the input whose name it gives to another column.

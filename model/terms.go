@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
-// An element of Select, SortWithin or RangeBy is a term: the name of a column, or an expression such as "a as b", "*"
-// or "ts desc". A column whose name is the whole text has precedence, so only a plan can resolve the terms.
+// An element of Select, SortWithin or RangeBy is a term: the name of a column, or an expression such as "a as b", "*",
+// "a.b" or "ts desc". A column whose name is the whole text has precedence, so only a plan can resolve the terms.
 
 // AllColumns is the term of Select for all columns of the input.
 const AllColumns = "*"
@@ -19,6 +19,7 @@ var (
 	aliasText = lazy.Regexp("(?is)^(.*\\S)\\s+as\\s+(\"(?:[^\"]|\"\")+\"|`[^`]+`|[^\\s\"`)](?:[^\"`)]*[^\\s\"`)])?)$")
 	orderText = lazy.Regexp(`(?is)^(.*?\S)(?:\s+(asc|desc))?(?:\s+nulls\s+(first|last))?$`)
 	textsIn   = lazy.Regexp("'[^']*'|\"[^\"]*\"|`[^`]*`")
+	fieldText = lazy.Regexp("(?s)^.+\\.(\"[^\"]+\"|`[^`]+`|[^.\"`]+)$")
 	likeText  = lazy.Regexp(`(?i)\bi?like\s*'`)
 )
 
@@ -28,11 +29,11 @@ func cutAlias(text string) (expression, name string, ok bool) {
 	if m == nil {
 		return "", "", false
 	}
-	return m[1], unquoteName(m[2]), true
+	return m[1], UnquoteName(m[2]), true
 }
 
-// unquoteName removes the double quotes or backticks around a name.
-func unquoteName(name string) string {
+// UnquoteName removes the double quotes or backticks around a name.
+func UnquoteName(name string) string {
 	for _, quote := range []string{`"`, "`"} {
 		if len(name) > 2 && strings.HasPrefix(name, quote) && strings.HasSuffix(name, quote) {
 			return strings.ReplaceAll(name[1:len(name)-1], quote+quote, quote)
@@ -63,6 +64,20 @@ func isSelectExpression(term string) bool {
 	return isNamed || term == AllColumns || isExclusion(term)
 }
 
+// FieldName returns the name of the column for a term such as "a.b", if that selects a field; "" for other terms.
+func FieldName(term string) string {
+	if m := fieldText().FindStringSubmatch(term); m != nil && !isSelectExpression(term) {
+		return UnquoteName(m[1])
+	}
+	return ""
+}
+
+// renamesField reports whether a term has the form "a.b as c".
+func renamesField(term string) bool {
+	from, _, _ := cutAlias(term)
+	return FieldName(from) != ""
+}
+
 func isSortExpression(term string) bool {
 	column, _ := CutSortOrder(term)
 	return column != term
@@ -77,7 +92,7 @@ func CutSortOrder(term string) (column string, o SortOrder) {
 	}
 	o.Descending = strings.EqualFold(m[2], "desc")
 	o.NullsLast = strings.EqualFold(m[3], "last") || (o.Descending && m[3] == "")
-	return unquoteName(m[1]), o
+	return UnquoteName(m[1]), o
 }
 
 // Term is the inverse of CutSortOrder.
@@ -160,8 +175,12 @@ func (t *resolvedTerms) resolveSelect(terms []string, isColumn func(string) bool
 	sources, targets := map[string]bool{}, map[string]bool{}
 	for _, term := range terms {
 		from, to, isNamed := cutAlias(term)
-		from = unquoteName(from)
+		if FieldName(from) == "" { // the parts of a path keep their quotes
+			from = UnquoteName(from)
+		}
 		switch {
+		case FieldName(term) != "" && !isColumn(term):
+			from, to = term, FieldName(term)
 		case !isSelectExpression(term) || isColumn(term):
 			from, to = term, term
 			plain = term

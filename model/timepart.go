@@ -66,7 +66,7 @@ func ParseTimePart(text string) (p TimePart, ok bool) {
 	}
 	p = TimePart{Unit: unit, Column: argument}
 	if m := zoneText().FindStringSubmatch(argument); m != nil {
-		p.Column, p.Zone = unquoteName(m[1]), m[2]
+		p.Column, p.Zone = UnquoteName(m[1]), m[2]
 	}
 	return p, true
 }
@@ -97,7 +97,7 @@ func parseNamedPart(text string) (p TimePart, ok bool) {
 	if m := zoneText().FindStringSubmatch(argument); m != nil {
 		argument, p.Zone = m[1], m[2]
 	}
-	p.Column = unquoteName(argument)
+	p.Column = UnquoteName(argument)
 	return p, true
 }
 

@@ -236,6 +236,7 @@ var additions = []addition{
 	{version: VersionScale, exclusive: "delete_where",
 		features: map[Feature]string{FeatureFeedDeletes: "deletes in an upsert (--delete-where)"}},
 	{version: VersionScale, features: map[Feature]string{FeatureSamples: "reading footers and samples for a plan"}},
+	{version: VersionScale, features: map[Feature]string{FeatureFields: "fields of structs in --select"}},
 }
 
 // Features are all features that this version knows, with a description for messages.
@@ -322,6 +323,10 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 		if o.used && VersionVariants > version {
 			set = append(set, newerOption{version: VersionVariants, exclusive: true, expression: o.text})
 		}
+	}
+	// Without "as", older coordinators refuse a field by its name, and still accept a column with a dot in its name.
+	if slices.ContainsFunc(s.Select, renamesField) && VersionScale > version {
+		set = append(set, newerOption{version: VersionScale, exclusive: true, expression: "fields of structs in --select"})
 	}
 	return set
 }

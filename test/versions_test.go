@@ -133,6 +133,24 @@ func TestNewPlansOnExecutorsOfTheLastRelease(t *testing.T) {
 	}
 }
 
+// TestFieldsOfStructsNeedNewProcesses requires a refusal where released processes would write nulls for a field.
+//
+//sluice:part versions
+func TestFieldsOfStructsNeedNewProcesses(t *testing.T) {
+	t.Parallel()
+	old, dir := released.Program(t, "..", released.Last), t.TempDir()
+	writeParquet(t, dir+"/in/a.parquet", "SELECT 1 AS id, {'mag': 2.5} AS p")
+	job := []string{"repartition", dir + "/in", "--select", "id, p.mag as m", "--out", dir + "/out", "--coordinator"}
+	for _, c := range []string{startVersions(t, old, program), startVersions(t, program, old, "--executor-timeout", "3s")} {
+		if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "fields of structs") {
+			t.Errorf("want a refusal that names the fields\n%s", r)
+		}
+	}
+	mustSluice(t, append(job, startVersions(t, program, program))...)
+	writeParquet(t, dir+"/want/a.parquet", "SELECT 1 AS id, 2.5 AS m")
+	compareRows(t, "the output of the cluster", filesOf(t, dir+"/out"), filesOf(t, dir+"/want"))
+}
+
 // TestReleasedPlansOnNewExecutors requires that a plan of the first release keeps its meaning on a new executor.
 func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	t.Parallel()

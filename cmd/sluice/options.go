@@ -172,7 +172,7 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 	j.bindFileNameColumn(c)
 	j.bindTables(c)
 	j.option(c, sectionInput, "select",
-		"read only `COLUMNS`, in this order; 'a as b' renames a column, '*, a as b' also keeps the others, and '* exclude (a, b)' drops columns. Use the new names in other flags")
+		"read only `COLUMNS`, in this order; 'a as b' renames a column, a.b takes the field b of the struct a, '*, a as b' also keeps the others, and '* exclude (a, b)' drops columns. Use the new names in other flags")
 	j.option(c, sectionInput, "where",
 		"read only the rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\". "+operatorsHelp)
 }

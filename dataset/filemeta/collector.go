@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // Collector collects the metadata of many files. It stores equal metadata once, so its size depends on the number of
@@ -172,12 +173,13 @@ func (c *Collector) describe(kv metadata.KeyValueMetadata) described {
 }
 
 // Clone returns a collector with the same files, so that their metadata can be joined for several schemas. Files can be
-// added to neither of the two afterwards.
-func (c *Collector) Clone() *Collector {
+// added to neither of the two afterwards. renames are those of the job, which can select fields as columns.
+func (c *Collector) Clone(renames ...model.Rename) *Collector {
 	groups := make(map[string]*group, len(c.groups))
 	for key, g := range c.groups {
 		own := *g
 		source := *g.source
+		source.renames = renames
 		own.source = &source
 		groups[key] = &own
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // source describes files with the same schema and equal metadata, or the metadata of a job.
@@ -18,6 +19,8 @@ type source struct {
 	old    []oldLeaf
 	// only are the columns of the wanted schema for which this source is used; nil if it is used for all.
 	only map[string]bool
+	// renames can select fields of the schema as columns.
+	renames model.Renames
 	// mapping maps the leaves of the wanted schema to those of this schema.
 	mapping *unify.Mapping
 
@@ -41,7 +44,7 @@ func newSource(name string, sc *schema.Schema, p pairs) *source {
 
 // onto prepares the source to be joined for a schema.
 func (s *source) onto(want *schema.Schema) (err error) {
-	s.mapping, err = unify.NewMapping(want, s.schema, "")
+	s.mapping, err = unify.NewInputMapping(want, s.schema, s.renames, "")
 	return err
 }
 
@@ -52,6 +55,14 @@ func (s *source) field(name string) schema.Node {
 	}
 	root := s.schema.Root()
 	i := root.FieldIndexByName(name)
+	if i < 0 && s.renames.PathOf(name) != "" {
+		n := unify.Origin(s.schema, s.renames, name)
+		if n == nil || IsNull(n) {
+			return nil
+		}
+		n, _ = unify.Rename(n, name) // the metadata may describe another column under the name of the field
+		return n
+	}
 	for k := 0; i < 0 && k < root.NumFields(); k++ {
 		if strings.EqualFold(root.Field(k).Name(), name) {
 			i = k

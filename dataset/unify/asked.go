@@ -58,8 +58,12 @@ func (m *Mapping) applyToTimePart(l *leaf, a *declared.Asked, own declared.Colum
 		return
 	}
 	t, asked := a.Time(part.Column)
-	source := pq.LeafIndex(m.file, part.Column)
-	if !asked || source < 0 || m.file.Column(source).MaxRepetitionLevel() > 0 {
+	node, isLeaf := Origin(m.file, m.renames, part.Column).(*schema.PrimitiveNode)
+	if !asked || !isLeaf {
+		return
+	}
+	source := m.file.ColumnIndexByNode(node)
+	if source < 0 || m.file.Column(source).MaxRepetitionLevel() > 0 {
 		return
 	}
 	from := m.file.Column(source)
@@ -69,8 +73,8 @@ func (m *Mapping) applyToTimePart(l *leaf, a *declared.Asked, own declared.Colum
 		return
 	}
 	*l = leaf{column: l.column, source: source, from: from}
-	if from.MaxDefinitionLevel() == 0 {
-		l.defs = []uint8{1}
+	if level := from.MaxDefinitionLevel(); level != 1 {
+		l.defs = append(make([]uint8, level), 1)
 	}
 	l.takeTimes(r, times.AppendValue)
 }

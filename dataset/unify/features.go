@@ -15,6 +15,9 @@ func (m *Mapping) Features(empty []bool) (fs []model.Feature) {
 	if m.otherCase {
 		fs = append(fs, model.FeatureJoinedTypes)
 	}
+	if m.takesFields {
+		fs = append(fs, model.FeatureFields)
+	}
 	for i := range m.leaves {
 		f := m.leaves[i].feature
 		converts := f == model.FeatureDatasetTypes || f == model.FeatureAsText || f == model.FeatureJSONVariants

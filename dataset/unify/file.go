@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // File is a Parquet file that is read with another schema.
@@ -30,13 +31,14 @@ type File struct {
 
 // NewFile returns a file that is read with the schema want; see NewMapping.
 func NewFile(f *pq.File, want *schema.Schema, relPath string, fromPath ...string) (*File, error) {
-	return NewFileAs(f, f.Schema(), want, relPath, fromPath...)
+	return NewFileAs(f, f.Schema(), want, nil, relPath, fromPath...)
 }
 
 // NewFileAs is NewFile for a file whose leaves have the names and groups of the schema own; see
-// declared.Asked.NameBranches.
-func NewFileAs(f *pq.File, own, want *schema.Schema, relPath string, fromPath ...string) (*File, error) {
-	m, err := NewMapping(want, own, relPath, fromPath...)
+// declared.Asked.NameBranches and NewInputMapping.
+func NewFileAs(f *pq.File, own, want *schema.Schema, renames model.Renames, relPath string,
+	fromPath ...string) (*File, error) {
+	m, err := NewInputMapping(want, own, renames, relPath, fromPath...)
 	return &File{File: f, Mapping: m, leafCount: want.NumColumns()}, err
 }
 

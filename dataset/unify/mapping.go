@@ -43,6 +43,9 @@ type Mapping struct {
 
 	leaves []leaf         // nil if the schemas are equal
 	file   *schema.Schema // nil if leaves is
+	// renames are those of NewInputMapping, and takesFields states that they select a field of the file.
+	renames     model.Renames
+	takesFields bool
 	// otherCase states that the names of a column differ in case.
 	otherCase bool
 	// maxLengths has the most characters of the values in some leaves.
@@ -117,11 +120,18 @@ func (l *leaf) setConstant(v []byte) error {
 // Columns that the file lacks get the values in its directory names (hive.Columns), or else null. fromPath are columns
 // of the file whose values are taken from directory names nevertheless.
 func NewMapping(want, file *schema.Schema, relPath string, fromPath ...string) (*Mapping, error) {
+	return NewInputMapping(want, file, nil, relPath, fromPath...)
+}
+
+// NewInputMapping is NewMapping for an input file of a job, whose renames can select fields of structures. The columns
+// of file have their new names already.
+func NewInputMapping(want, file *schema.Schema, renames model.Renames, relPath string,
+	fromPath ...string) (*Mapping, error) {
 	if len(fromPath) == 0 && pq.Compatible(want, file) == nil {
 		return &Mapping{}, nil
 	}
 	m := newMapper(want, file)
-	m.fromPath = fromPath
+	m.fromPath, m.renames = fromPath, renames
 	m.fields(want.Root(), file.Root(), levels{defs: []uint8{0}}, false)
 	for i := range m.out {
 		if l := &m.out[i]; l.source < 0 && len(l.column.ColumnPath()) == 1 {
@@ -130,7 +140,8 @@ func NewMapping(want, file *schema.Schema, relPath string, fromPath ...string) (
 			}
 		}
 	}
-	return &Mapping{leaves: m.out, file: file, otherCase: m.otherCase}, nil
+	return &Mapping{leaves: m.out, file: file, otherCase: m.otherCase, renames: renames,
+		takesFields: takesFields(want, file, renames)}, nil
 }
 
 // Same reports whether every leaf is read unchanged from the same leaf of the file.
@@ -158,6 +169,7 @@ type mapper struct {
 	out        []leaf
 	fromPath   []string // top-level columns that are treated as missing in the file
 	otherCase  bool     // the names of a column differ in case
+	renames    model.Renames
 }
 
 func newMapper(want, file *schema.Schema) *mapper {
@@ -208,8 +220,13 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 	pairs := &twins{a: want, b: file, byPlace: byPlace}
 	for i := range want.NumFields() {
 		n := want.Field(i)
-		twin := pairs.ofA(i)
-		if twin == nil && file == m.file.Root() && m.timePart(n, l) {
+		twin, l := pairs.ofA(i), l
+		if file == m.file.Root() && m.renames.PathOf(n.Name()) != "" {
+			if twin = Origin(m.file, m.renames, n.Name()); twin != nil && !m.takesPath(n.Name()) {
+				l = around(n, twin)
+			}
+		}
+		if twin == nil && file == m.file.Root() && m.timePart(n) {
 			continue
 		}
 		if twin == nil || (file == m.file.Root() && m.takesPath(n.Name())) {

@@ -41,21 +41,17 @@ func NameTimeParts(sc *schema.Schema) (*schema.Schema, error) {
 }
 
 // timePart maps a top-level column that a model.TimePart computes from a column of the file.
-func (m *mapper) timePart(n schema.Node, l levels) bool {
+func (m *mapper) timePart(n schema.Node) bool {
 	part, ok := model.ParseTimePart(n.Name())
 	if !ok {
 		return false
 	}
-	i := m.file.Root().FieldIndexByName(part.Column)
-	if i < 0 {
-		return false
-	}
-	from := m.file.Root().Field(i)
+	from := Origin(m.file, m.renames, part.Column)
 	if _, ok := TimePartField(n.Name(), from); !ok {
 		return false
 	}
 	source := m.ordinals[from]
-	out := leaf{column: m.want.Column(len(m.out)), source: source, defs: l.enter(n, from).defs}
+	out := leaf{column: m.want.Column(len(m.out)), source: source, defs: around(n, from).enter(n, from).defs}
 	if identical(out.defs) {
 		out.defs = nil
 	}

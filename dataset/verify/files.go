@@ -120,7 +120,7 @@ func (d *dataset) bind(ctx context.Context, f *parquet.File, number int) (*unify
 	if err != nil {
 		return nil, err
 	}
-	as, err := unify.NewFileAs(f, own, d.Schema, file.RelPath, file.FromPath...)
+	as, err := unify.NewFileAs(f, own, d.Schema, d.Renames, file.RelPath, file.FromPath...)
 	if err == nil && d.target != nil {
 		d.target.Convert(as)
 	}
@@ -142,7 +142,7 @@ func (d *dataset) eachBatch(ctx context.Context, fsys vfs.FS, u unit, visit func
 	if err != nil {
 		return err
 	}
-	m, err := unify.NewMapping(d.Schema, own, file.RelPath, file.FromPath...)
+	m, err := unify.NewInputMapping(d.Schema, own, d.Renames, file.RelPath, file.FromPath...)
 	if err != nil {
 		return err
 	}

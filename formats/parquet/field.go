@@ -52,14 +52,18 @@ func NoColumn(columns []string, name string) error {
 			"--select %s, and other options then take the new name", name, quote.Word("*, "+name))
 	}
 	if column, _, isField := strings.Cut(name, "."); isField && slices.Contains(columns, column) {
-		return model.Failf(model.ReasonUser, "the input has no column %q: options name whole columns, and `sluice query` "+
-			"selects the fields of %q", name, column)
+		return model.Failf(model.ReasonUser, "the input has no column %q: options name whole columns, but "+
+			"--select %s makes a column of this field, whose name they then take", name, quote.Word("*, "+name))
 	}
-	near := nearestColumns(columns, name)
-	if len(near) == 0 {
-		return model.Failf(model.ReasonUser, "the input has no column %q: %s", name, listColumns(columns))
+	return model.Failf(model.ReasonUser, "the input has no column %q: %s", name, Alternatives("columns", columns, name))
+}
+
+// Alternatives suggests those of some names that are similar to a wrong one, or else lists them. what is their plural.
+func Alternatives(what string, names []string, wrong string) string {
+	if near := nearestColumns(names, wrong); len(near) > 0 {
+		return "did you mean " + strings.Join(near, " or ") + "?"
 	}
-	return model.Failf(model.ReasonUser, "the input has no column %q: did you mean %s?", name, strings.Join(near, " or "))
+	return "the " + what + " are " + listColumns(names)
 }
 
 // maxSuggestions limits the names that an error suggests.
@@ -68,13 +72,13 @@ const maxSuggestions = 3
 // maxListed limits the names that an error lists.
 const maxListed = 20
 
-// listColumns states which columns there are.
+// listColumns joins the first of some names.
 func listColumns(columns []string) string {
 	names := columns[:min(len(columns), maxListed)]
 	if more := len(columns) - len(names); more > 0 {
-		return fmt.Sprintf("the columns are %s and %d more", strings.Join(names, ", "), more)
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), more)
 	}
-	return "the columns are " + strings.Join(names, ", ")
+	return strings.Join(names, ", ")
 }
 
 // nearestColumns returns the quoted names of the columns with the smallest edit distance to name, ignoring case, in the

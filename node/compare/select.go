@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -31,7 +32,8 @@ func selectionsOfSecond(a, b *side) (all [][]string) {
 		all = append(all, byPosition(names), byPosition(lists.Without(names, b.pathColumns())))
 	}
 	all = append(all, nil)
-	if resolved, err := a.Job.Resolved(func(string) bool { return false }); err == nil && len(resolved.Select) > 0 {
+	isColumn := func(term string) bool { return a.planned != nil && slices.Contains(a.planned.Job.Select, term) }
+	if resolved, err := a.Job.Resolved(isColumn); err == nil && len(resolved.Select) > 0 {
 		all = append(all, resolved.Select)
 	}
 	return all

@@ -25,7 +25,7 @@ func (r *Request) keptColumns(in *footers.Input) (kept []string, _ error) {
 				parquet.NoColumn(lists.Of(columns, renames.Stored), r.Job.ExcludedColumns()[i]))
 		}
 	}
-	for _, name := range columns {
+	for _, name := range slices.Concat(columns, selectedFields(in, renames)) {
 		isSame := func(other string) bool { return areOneColumn(in, name, other) }
 		if !slices.ContainsFunc(excluded, isSame) && !slices.ContainsFunc(kept, isSame) {
 			kept = append(kept, name)

@@ -149,7 +149,7 @@ func lackedColumns(ctx context.Context, r *Request, sc *schemas.Schema, needed [
 	for _, name := range needed {
 		isName := func(selected string) bool { return strings.EqualFold(selected, name) }
 		selected := len(r.Job.Select) == 0 || slices.ContainsFunc(r.Job.Select, isName)
-		unread := slices.Contains(inFile, name) && parquet.FieldIndex(own.Root(), name) < 0
+		unread := slices.Contains(inFile, name) && !unify.Has(own, r.Job.Renames(), name)
 		if selected && !unread && !slices.Contains(missing, name) {
 			present = append(present, name)
 			continue
@@ -163,14 +163,15 @@ func lackedColumns(ctx context.Context, r *Request, sc *schemas.Schema, needed [
 	if in.IsText() { // writers of JSON leave out the fields that are null
 		return lacked, nil
 	}
-	fields, err := lackedFields(d.Schema, own, present)
+	fields, err := lackedFields(d.Schema, own, r.Job.Renames(), present)
 	return append(lacked, fields...), err
 }
 
 // lackedFields returns the nested leaves of some stored columns that the schema of a file lacks. The type null, which
 // pandas gives to a column or a list without values, stands for all fields.
-func lackedFields(stored, own *schema.Schema, columns []string) (lacked []schema.Node, _ error) {
-	m, err := unify.NewMapping(stored, own, "")
+func lackedFields(stored, own *schema.Schema, renames model.Renames,
+	columns []string) (lacked []schema.Node, _ error) {
+	m, err := unify.NewInputMapping(stored, own, renames, "")
 	if err != nil {
 		return nil, err
 	}

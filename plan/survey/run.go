@@ -153,7 +153,7 @@ func (v *surveyor) readFooters(ctx context.Context) (r *reading, err error) {
 	}
 	files := withRenamedPaths(v.files, r.Job.Renames())
 	switch {
-	case v.untyped != nil && v.untyped.footers.Records == nil && !v.Job.HasExpressions():
+	case v.untyped != nil && v.untyped.footers.Records == nil && !v.hasTerms():
 		r.in = v.untyped.footers // the footers of Parquet files do not depend on the types
 	case v.around != nil && !v.ownForms:
 		r.in, err = v.around.Read(ctx, r.options, files)
@@ -161,7 +161,7 @@ func (v *surveyor) readFooters(ctx context.Context) (r *reading, err error) {
 	default:
 		r.in, err = footers.Read(ctx, r.options, files)
 	}
-	if err == nil && v.Job.HasExpressions() {
+	if err == nil && v.hasTerms() {
 		r.Job, err = v.confirmTerms(r)
 	}
 	if err != nil {

@@ -18,7 +18,9 @@ import (
 
 // resolution is what the footers have shown about the terms of a job. Reading them needs the resolved terms, but only
 // they show whether "a as b" is the name of a column. That is rare, so the terms are first taken for expressions.
+// Names with dots are common, so "a.b" is first taken for a column.
 type resolution struct {
+	fields  []string        // the terms such as "a.b" that select a field
 	columns map[string]bool // of the input; nil until it has been read
 	loose   model.Renames   // nil until the exact names have shown that the input has the renamed columns
 	kept    []string        // the columns that an exclusion leaves; nil until the input has been read
@@ -28,7 +30,8 @@ type resolution struct {
 func (v *surveyor) resolved() (compiled.Job, error) {
 	job, err := v.Job.Resolved(func(name string) bool { // the columns that a query reads are no terms
 		d := v.Output.Dataset
-		return v.terms.columns[name] || v.Purpose == schemas.ForQuery || (d != nil && d.Column(name) != nil)
+		isPlain := model.FieldName(name) != "" && !slices.Contains(v.terms.fields, name)
+		return isPlain || v.terms.columns[name] || v.Purpose == schemas.ForQuery || (d != nil && d.Column(name) != nil)
 	})
 	if err != nil && v.terms.columns == nil {
 		job, err = v.Job.Resolved(func(string) bool { return true })
@@ -47,6 +50,7 @@ func (v *surveyor) confirmTerms(r *reading) (compiled.Job, error) {
 	job, columns := r.Job, columnsOf(r.in)
 	if v.terms.columns == nil {
 		v.terms.columns = lists.Set(lists.Of(columns, job.Renames().Stored))
+		v.terms.fields = lists.Filter(v.Job.Select, func(term string) bool { return v.isField(r, term) })
 		right, err := v.resolved()
 		same := slices.Equal(right.Select, job.Select) && slices.Equal(right.Renames(), job.Renames()) &&
 			slices.Equal(right.SortWithin, job.SortWithin) && slices.Equal(right.RangeBy, job.RangeBy)
@@ -86,7 +90,8 @@ func loosened(job *compiled.Job, in *footers.Input, columns []string) (renames m
 	}
 	for i, r := range renames {
 		isSpelling := func(name string) bool { return name != r.To && strings.EqualFold(name, r.From) }
-		if in.InPaths(r.To) || slices.ContainsFunc(job.Select, isSpelling) {
+		isPath := renames.PathOf(r.To) != "" && !slices.Contains(columns, r.To) && !slices.ContainsFunc(columns, isSpelling)
+		if isPath || in.InPaths(r.To) || slices.ContainsFunc(job.Select, isSpelling) {
 			continue
 		}
 		renames[i].Loose = true
@@ -160,8 +165,10 @@ func (r *Request) checkRenames(in *footers.Input, given *compiled.Job) error {
 	})
 	compared, _ := given.ComparedColumns() // a later step reports the error
 	for _, renamed := range renames {
-		if err := checkNoValueIsLost(in, renamed, others); err != nil {
-			return err
+		if !beginsInColumn(in, renamed.From) {
+			if err := checkNoValueIsLost(in, renamed, others); err != nil {
+				return err
+			}
 		}
 		displaces := slices.Contains(columns, model.Displaced(renamed.To))
 		keepsBoth := len(r.Job.Select) == 0 || slices.Contains(r.Job.Select, model.Displaced(renamed.To))
@@ -216,9 +223,15 @@ func checkNoValueIsLost(in *footers.Input, renamed model.Rename, columns []strin
 }
 
 // checkSource refuses to rename a column that the input lacks, unless the files of other jobs can have it.
-func (r *Request) checkSource(renamed model.Rename, columns []string) error {
+func (r *reading) checkSource(renamed model.Rename, columns []string) error {
 	mayLack := r.OneOfMany || (r.Output.Dataset != nil && r.Output.Dataset.Knows(renamed.To))
-	if mayLack || slices.Contains(columns, renamed.To) {
+	if slices.Contains(columns, renamed.To) {
+		return nil
+	}
+	if beginsInColumn(r.in, renamed.From) {
+		return checkField(r.in, renamed.From, mayLack || r.in.InFiles(renamed.To))
+	}
+	if mayLack {
 		return nil
 	}
 	return model.Failf(model.ReasonUser, "select: %w",

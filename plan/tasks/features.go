@@ -19,7 +19,7 @@ func (m *maker) features() ([]model.Feature, error) {
 	asked := declared.AskedBy(m.job.Spec())
 	var found []model.Feature
 	for _, k := range in.Kinds {
-		mapping, err := unify.NewMapping(reading, k.Schema, "")
+		mapping, err := k.Mapping(reading, "")
 		if err != nil {
 			return nil, err
 		}

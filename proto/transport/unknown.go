@@ -42,5 +42,10 @@ func exactSpec(spec *model.JobSpec) *modelv1.JobSpec {
 		field := m.Descriptor().Fields().ByName("remove_orphans").Number()
 		m.SetUnknown(protowire.AppendString(protowire.AppendTag(nil, field, protowire.BytesType), ""))
 	}
+	if spec.Version(false) >= model.VersionScale && message.GetLimit() == 0 { // likewise for new values of old options
+		m := message.ProtoReflect()
+		field := m.Descriptor().Fields().ByName("limit").Number()
+		m.SetUnknown(protowire.AppendVarint(protowire.AppendTag(m.GetUnknown(), field, protowire.VarintType), 0))
+	}
 	return message
 }

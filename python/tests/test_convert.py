@@ -497,3 +497,13 @@ def test_tsv_and_json_are_formats() -> None:
     sluice.convert("tabs.out", "lines.out", input_format="tsv", format="json")
     assert duckdb.sql("select id, shop from read_ndjson('lines.out')").fetchall() == [(4, "north")]
     assert sluice.read("lines.out", input_format="json").num_rows == 1
+
+
+def test_fields_of_a_struct_keep_their_meaning() -> None:
+    times = pa.array([{"took": 3, "n": 1}, None], pa.struct([("took", pa.duration("s")), ("n", pa.int64())]))
+    pq.write_table(pa.table({"run": times}), "runs.parquet")
+    sluice.convert("runs.parquet", "took.parquet", select=["run.took", "run.n as number"])
+    assert pq.read_table("took.parquet").schema.types == [pa.duration("s"), pa.int64()]
+    assert sluice.read("runs.parquet", columns=["run.n"]).to_pydict() == {"n": [1, None]}
+    sluice.write_dataset(pa.table({"p": [{"mag": 1.5}, None]}), "mags", select=["p.mag"])
+    assert duckdb.sql("select mag from 'mags/*.parquet'").fetchall() == [(1.5,), (None,)]

@@ -33,6 +33,7 @@ type Table struct {
 	renamed *schema.Schema // see Schema
 	// calendar converts the dates of Spark 2; nil if the format ignores the metadata of files, as Iceberg does.
 	calendar *filemeta.Target
+	renames  model.Renames
 	// equality has the equality deletes by the files to which they may apply.
 	equality map[scope][]*keyed
 }
@@ -55,8 +56,8 @@ func New(r *model.TableReading, renames ...model.Rename) (*Table, error) {
 		return nil, err
 	}
 	delta := r.Format == model.TableDelta
-	t := &Table{Reading: r, columns: unify.Table{Schema: sc, Fields: r.Columns.Fields, ByID: r.ByID, ByName: r.ByName,
-		ConstantsWin: delta, Caseless: delta}}
+	t := &Table{Reading: r, renames: renames, columns: unify.Table{Schema: sc, Fields: r.Columns.Fields, ByID: r.ByID,
+		ByName: r.ByName, ConstantsWin: delta, Caseless: delta}}
 	if t.renamed, err = unify.Renamed(sc, renames); err != nil {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func (t *Table) BindAs(f *parquet.File, of *model.TableFile, want *schema.Schema
 	if err != nil {
 		return nil, err
 	}
-	m, err := unify.NewMapping(want, t.Schema(), "")
+	m, err := unify.NewInputMapping(want, t.Schema(), t.renames, "")
 	return bound.Through(m, want), err
 }
 

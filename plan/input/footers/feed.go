@@ -47,7 +47,7 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 		if f.Read, err = columnsWithTypes(r.Job); err != nil {
 			return f, err
 		}
-		f.Read = slices.Concat(f.Read, r.Job.Select)
+		f.Read = slices.Concat(f.Read, r.Job.Select, r.Job.Renames().Parents())
 	}
 	if r.QueryForms != nil {
 		output, err := r.QueryForms()

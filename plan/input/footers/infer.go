@@ -166,6 +166,9 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 		if err != nil {
 			return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
 		}
+		if len(found) == 0 && r.isField(sc, name) { // package schemas converts it
+			continue
+		}
 		elsewhere := r.OneOfMany || (r.Dataset != nil && r.Dataset.Knows(name)) // package schemas adds the column
 		if len(found) == 0 && elsewhere && (f != model.FormatNDJSON || whole) {
 			continue
@@ -202,6 +205,20 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 	}
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), nil
+}
+
+// isField reports whether the job makes a column from a field in one of some columns.
+func (r *recordReader) isField(columns *arrow.Schema, name string) bool {
+	path := r.Job.Renames().PathOf(name)
+	if path == "" {
+		return false
+	}
+	sc, err := arrowlane.ToParquet(columns)
+	if err != nil {
+		return false // a later step reports it
+	}
+	n, _ := unify.Follow(sc, r.Job.Renames(), path)
+	return n != nil
 }
 
 // becomesTime reports whether the option type makes times of numbers or text in a column.

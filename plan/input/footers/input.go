@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -64,12 +65,22 @@ type Kind struct {
 	Values []LeafValues
 	// Declared has the units and branches of Avro files, and of the files of a dataset that a job writes again; else nil.
 	Declared declared.Columns
+	// Renames are those of the job, which Schema has already, apart from the fields that they select.
+	Renames model.Renames
 	// Renamed states that Schema differs from that of the files, because the branches of a union have got their names.
 	Renamed bool
 	// SortColumns and BloomColumns are the columns for which some file records an order or has a Bloom filter, ordered by
 	// name. They are set only for the files of an output.
 	SortColumns, BloomColumns []string
 }
+
+// Mapping describes how the files are read with a schema; see unify.NewMapping.
+func (k *Kind) Mapping(want *schema.Schema, relPath string, fromPath ...string) (*unify.Mapping, error) {
+	return unify.NewInputMapping(want, k.Schema, k.Renames, relPath, fromPath...)
+}
+
+// Has reports whether the files have a column of the job, whose name may differ in case.
+func (k *Kind) Has(column string) bool { return unify.Has(k.Schema, k.Renames, column) }
 
 // addLayout adds a file to SortColumns and BloomColumns.
 func (k *Kind) addLayout(f *parquet.File) {
@@ -237,5 +248,5 @@ func (in *Input) IsText() bool { return in.Records != nil && formats.IsText(in.R
 
 // InFiles reports whether some file contains a column, whose name may differ in case.
 func (in *Input) InFiles(column string) bool {
-	return slices.ContainsFunc(in.Kinds, func(k Kind) bool { return parquet.FieldIndex(k.Schema.Root(), column) >= 0 })
+	return slices.ContainsFunc(in.Kinds, func(k Kind) bool { return k.Has(column) })
 }

@@ -86,7 +86,7 @@ func (r *recordReader) copyTypedJSON(rec *Records, f arrow.Field, raw arrow.Data
 func (r *recordReader) usedFields(sources []record.Source) ([]string, error) {
 	job := r.Job
 	used := slices.Concat(job.PartitionBy, job.By, job.RangeBy, job.ClusterBy, job.SortWithin, job.UniqueBy, job.NewestBy,
-		model.TypedColumns(job.GivenTypes()))
+		model.TypedColumns(job.GivenTypes()), job.Renames().Parents())
 	for _, name := range job.Select {
 		if strings.Contains(name, ".") {
 			used = append(used, name)

@@ -8,9 +8,12 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 )
@@ -22,19 +25,27 @@ import (
 // also with those that may follow its sample.
 func (in *Input) Lacked(ctx context.Context, o Options, i int,
 	names []string) (lacked []string, own *schema.Schema, _ error) {
-	f, own := &in.Files[i], in.Kinds[in.KindOf[i]].Schema
+	f, k := &in.Files[i], &in.Kinds[in.KindOf[i]]
+	own = k.Schema
 	switch {
 	case in.HasOwnSchemas():
 	case in.Records.Format == model.FormatNDJSON:
-		lacked, hasRows, err := formats.MissingInJSON(ctx, recordfile.Source(o.FS, f.Path, f.Size),
-			in.Records.OptionsOf(f.Dialect), names)
+		columnOf := func(name string) string { // writers leave out the fields that are null
+			if n, _ := unify.Follow(k.Schema, k.Renames, k.Renames.PathOf(name)); n != nil {
+				return declared.Top(n).Name()
+			}
+			return name
+		}
+		columns := slices.Compact(slices.Sorted(slices.Values(lists.Of(names, columnOf))))
+		missing, hasRows, err := formats.MissingInJSON(ctx, recordfile.Source(o.FS, f.Path, f.Size),
+			in.Records.OptionsOf(f.Dialect), columns)
 		if err != nil {
 			return nil, nil, record.InputFailure(f.Path, err)
 		}
 		if !hasRows {
 			own = nil
 		}
-		return lacked, own, nil
+		return lists.Filter(names, func(name string) bool { return slices.Contains(missing, columnOf(name)) }), own, nil
 	case len(in.Files) > 1:
 		o.Job, o.OneOfMany = new(*o.Job), true
 		found := parquet.Found{Path: f.Path, RelPath: f.RelPath, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}
@@ -47,6 +58,6 @@ func (in *Input) Lacked(ctx context.Context, o Options, i int,
 		}
 		own = alone.Kinds[0].Schema
 	}
-	has := func(name string) bool { return parquet.FieldIndex(own.Root(), name) >= 0 }
+	has := func(name string) bool { return unify.Has(own, k.Renames, name) }
 	return slices.DeleteFunc(slices.Clone(names), has), own, nil
 }

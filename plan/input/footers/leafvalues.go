@@ -103,7 +103,7 @@ func (k *Kind) EmptyLeaves() []bool {
 // is empty, or it has only empty objects and the rows have objects there.
 func (k *Kind) RetypableLeaves(rows *schema.Schema) ([]bool, error) {
 	retypable := k.EmptyLeaves()
-	m, err := unify.NewMapping(rows, k.Schema, "")
+	m, err := k.Mapping(rows, "")
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func (in *Input) CheckBounds(job *compiled.Job, kinds []int, merged *schema.Sche
 	refuse func(file string, from, to *schema.Column, value []byte, row int64) error) error {
 	for _, i := range kinds {
 		k := &in.Kinds[i]
-		m, err := unify.NewMapping(merged, k.Schema, "")
+		m, err := k.Mapping(merged, "")
 		if err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func (in *Input) CheckBounds(job *compiled.Job, kinds []int, merged *schema.Sche
 func (in *Input) StoredLeaves(sc *schema.Schema) (stored, valued []bool, _ error) {
 	stored, valued = make([]bool, sc.NumColumns()), make([]bool, sc.NumColumns())
 	for _, k := range in.Kinds {
-		m, err := unify.NewMapping(sc, k.Schema, "")
+		m, err := k.Mapping(sc, "")
 		if err != nil {
 			return nil, nil, err
 		}

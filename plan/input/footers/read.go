@@ -82,7 +82,15 @@ type OutputForms struct {
 type FormsFunc func() (OutputForms, error)
 
 // Read determines the format of the files, which must be the same for all, and reads what a plan needs from each file.
-func Read(ctx context.Context, o Options, l listing.Listing) (in *Input, err error) {
+func Read(ctx context.Context, o Options, l listing.Listing) (*Input, error) {
+	in, err := readFormat(ctx, o, l)
+	for i := 0; err == nil && !o.inOutput && i < len(in.Kinds); i++ {
+		in.Kinds[i].Renames = o.Job.Renames()
+	}
+	return in, err
+}
+
+func readFormat(ctx context.Context, o Options, l listing.Listing) (in *Input, err error) {
 	if o.Table != nil {
 		return readTable(ctx, o, l.Files)
 	}

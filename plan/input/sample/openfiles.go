@@ -33,17 +33,19 @@ func (r *Reader) open(file int) (*unify.File, error) {
 func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema) (as *unify.File, err error) {
 	asked := declared.AskedBy(r.Job.Spec())
 	own, declarations := f.Schema(), declared.Columns(nil)
+	var renames model.Renames
 	if c.Rewritten {
 		own, declarations, err = asked.NameBranches(own, r.Schema.Declared.Before)
 	} else if c.Table == nil {
-		own, err = unify.Renamed(own, r.Job.Renames())
+		renames = r.Job.Renames()
+		own, err = unify.Renamed(own, renames)
 	}
 	switch {
 	case err != nil:
 	case c.Table != nil:
 		as, err = r.Schema.Input.Table.BindAs(f, c.Table, want)
 	default:
-		as, err = unify.NewFileAs(f, own, want, c.RelPath, c.FromPath...)
+		as, err = unify.NewFileAs(f, own, want, renames, c.RelPath, c.FromPath...)
 	}
 	if err == nil {
 		err = as.ToTable(want, r.Schema.ToTable(), f.Name())

@@ -39,8 +39,7 @@ func (r *Reader) eachRecordRows(ctx context.Context, ref RowGroup, leaves []int,
 	}
 	first := int64(0)
 	f := &r.Schema.Input.Files[ref.File]
-	own := r.Schema.Input.Kinds[r.Schema.Input.KindOf[ref.File]].Schema
-	m, err := unify.NewMapping(r.Schema.Reading(), own, f.RelPath, f.FromPath...)
+	m, err := r.Schema.Input.Kinds[r.Schema.Input.KindOf[ref.File]].Mapping(r.Schema.Reading(), f.RelPath, f.FromPath...)
 	if err == nil {
 		err = m.ToTable(r.Schema.Reading(), r.Schema.ToTable(), f.Path)
 	}

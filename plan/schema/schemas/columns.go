@@ -66,8 +66,8 @@ func Join(o Options, in *footers.Input) (*Columns, error) {
 	b := &builder{Options: o, out: Columns{Input: new(*in), Schema: merged, Declared: declarations,
 		notes: slices.Concat(notes, adopted)}}
 	for _, apply := range []func() error{
-		b.checkFileNameColumn, b.printVariants, b.addKnown, b.addTimeParts, b.addDirectories, b.applyGivenTypes,
-		b.recordTimes, b.selectColumns, b.hideReplaced, b.fitDirectories,
+		b.checkFileNameColumn, b.printVariants, b.addFields, b.addKnown, b.addTimeParts, b.addDirectories,
+		b.applyGivenTypes, b.recordTimes, b.selectColumns, b.hideReplaced, b.fitDirectories,
 	} {
 		if err := apply(); err != nil {
 			return nil, err

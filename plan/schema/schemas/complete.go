@@ -71,7 +71,7 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	}
 	// The metadata are computed in a copy of the input. It shares the files, of which there can be a million.
 	in := new(*c.out.Input)
-	in.Metadata = in.Metadata.Clone()
+	in.Metadata = in.Metadata.Clone(o.Job.Renames()...)
 	if in.Records != nil {
 		in.Records = new(*in.Records)
 	}
@@ -249,7 +249,7 @@ func (c *completion) noteFormerTimeParts() {
 func (c *completion) sumLeaves() error {
 	c.out.LeafBytes = make([]int64, c.out.Columns.NumColumns())
 	for i := range c.out.Input.Kinds {
-		m, err := unify.NewMapping(c.out.Columns, c.out.Input.Kinds[i].Schema, "")
+		m, err := c.out.Input.Kinds[i].Mapping(c.out.Columns, "")
 		if err != nil {
 			return err
 		}

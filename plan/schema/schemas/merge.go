@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -212,9 +213,17 @@ func (m *merger) usedParts() ([]unify.Input, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		inFiles := func(i int) bool { return m.in.Kinds[i].Schema.Root().FieldIndexByName(name) >= 0 }
+		inFiles := false
+		for _, k := range m.in.Kinds {
+			if n := unify.Origin(k.Schema, k.Renames, name); n != nil { // a field needs its column
+				inFiles = true
+				if column := declared.Top(n).Name(); column != name {
+					names = lists.AppendNew(names, column)
+				}
+			}
+		}
 		known := m.Dataset != nil && m.Dataset.Knows(name)
-		if !known && !slices.ContainsFunc(m.order, inFiles) && !m.in.InPaths(name) {
+		if !known && !inFiles && !m.in.InPaths(name) {
 			names = nil // the column does not exist; the error that follows lists all columns
 			break
 		}

@@ -109,7 +109,8 @@ func (b *builder) checkPartitionColumns() error {
 // sharesColumn reports whether the input files have a column that the dataset has.
 func (b *builder) sharesColumn() bool {
 	return slices.ContainsFunc(b.out.Input.Kinds, func(k footers.Kind) bool {
-		return slices.ContainsFunc(parquet.ColumnNames(k.Schema), b.Dataset.Knows)
+		isKnown := func(r model.Rename) bool { return k.Has(r.To) && b.Dataset.Knows(r.To) }
+		return slices.ContainsFunc(parquet.ColumnNames(k.Schema), b.Dataset.Knows) || slices.ContainsFunc(k.Renames, isKnown)
 	})
 }
 
@@ -173,7 +174,7 @@ func CheckGiven(job *compiled.Job, want *schema.Schema, in *footers.Input, k *fo
 	if len(given) == 0 {
 		return nil
 	}
-	m, err := unify.NewMapping(want, k.Schema, "")
+	m, err := k.Mapping(want, "")
 	if err != nil {
 		return err
 	}

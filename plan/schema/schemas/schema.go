@@ -71,9 +71,9 @@ func (s *Schema) Reading() *schema.Schema {
 func (s *Schema) Mapping(file int) (m *unify.Mapping, err error) {
 	f := &s.Input.Files[file]
 	if s.Input.Table != nil {
-		m, err = unify.NewMapping(s.Columns, s.Input.Table.Schema(), "")
+		m, err = unify.NewInputMapping(s.Columns, s.Input.Table.Schema(), s.Input.Kinds[0].Renames, "")
 	} else {
-		m, err = unify.NewMapping(s.Columns, s.Input.Kinds[s.Input.KindOf[file]].Schema, f.RelPath, f.FromPath...)
+		m, err = s.Input.Kinds[s.Input.KindOf[file]].Mapping(s.Columns, f.RelPath, f.FromPath...)
 	}
 	if err != nil {
 		return nil, err

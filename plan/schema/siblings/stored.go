@@ -84,7 +84,7 @@ func (c *comparison) fitting(ctx context.Context, all []difference) []difference
 	in := c.schema.Input
 	err = parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
 		k := &in.Kinds[in.KindOf[i]]
-		m, err := unify.NewMapping(want, k.Schema, in.Files[i].RelPath, in.Files[i].FromPath...)
+		m, err := k.Mapping(want, in.Files[i].RelPath, in.Files[i].FromPath...)
 		if err != nil {
 			return err
 		}

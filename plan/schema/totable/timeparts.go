@@ -307,7 +307,7 @@ func has(sc *schema.Schema, column string) bool { return parquet.FieldIndex(sc.R
 // filesWith counts the files that have a column, in their content or in their path.
 func filesWith(in *footers.Input, column string) (n int) {
 	for i, f := range in.Files {
-		inFile := has(in.Kinds[in.KindOf[i]].Schema, column) && !containsFold(f.FromPath, column)
+		inFile := in.Kinds[in.KindOf[i]].Has(column) && !containsFold(f.FromPath, column)
 		if inFile || containsFold(hive.Names(f.RelPath), column) {
 			n++
 		}

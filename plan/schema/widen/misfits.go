@@ -48,7 +48,7 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 	}
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(w.own.Input.Files), func(i int) error {
 		k := &w.own.Input.Kinds[w.own.Input.KindOf[i]]
-		m, err := unify.NewMapping(fitted, k.Schema, w.own.Input.Files[i].RelPath, w.own.Input.Files[i].FromPath...)
+		m, err := k.Mapping(fitted, w.own.Input.Files[i].RelPath, w.own.Input.Files[i].FromPath...)
 		if err != nil {
 			return err
 		}

@@ -114,9 +114,13 @@ func (o *opener) unified(f *parquet.File, own *schema.Schema, c *model.SplitChun
 		return o.table.BindAs(f, c.Table, o.schema)
 	}
 	if len(c.FromPath) == 0 && own == o.equal.Load() {
-		return unify.NewFileAs(f, own, own, c.RelPath) // a schema is not compared with itself
+		return unify.NewFileAs(f, own, own, nil, c.RelPath) // a schema is not compared with itself
 	}
-	as, err := unify.NewFileAs(f, own, o.schema, c.RelPath, c.FromPath...)
+	renames := o.renames
+	if c.Rewritten {
+		renames = nil
+	}
+	as, err := unify.NewFileAs(f, own, o.schema, renames, c.RelPath, c.FromPath...)
 	if err == nil && as.Same() {
 		o.equal.Store(own)
 	}

@@ -45,7 +45,7 @@ func (o *opener) openRecords(c *part) (*recordsFile, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	m, err := unify.NewMapping(o.schema, own, c.RelPath, c.FromPath...)
+	m, err := unify.NewInputMapping(o.schema, own, o.renames, c.RelPath, c.FromPath...)
 	if err == nil {
 		err = m.ToTable(o.schema, o.toTable, c.Path)
 	}

@@ -112,7 +112,7 @@ func (s *Source) open() error {
 	if s.in, err = recordfile.InputOf(s.Conf); err != nil {
 		return err
 	}
-	if s.mapping, err = unify.NewMapping(leaves, s.in.Lane.Parquet, ""); err != nil {
+	if s.mapping, err = unify.NewInputMapping(leaves, s.in.Lane.Parquet, s.Conf.Renames, ""); err != nil {
 		return err
 	}
 	if err := s.mapping.ToTable(leaves, s.Conf.ToTable, s.Name); err != nil {
