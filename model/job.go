@@ -330,8 +330,9 @@ type JobSpec struct {
 	// take it for the name of a column refuses the job. A job file has no such key.
 	Expressions bool `json:"expressions,omitempty"`
 
-	terms *resolvedTerms // nil until Resolved
-	given Mode           // set by Basic
+	terms    *resolvedTerms // nil until Resolved
+	given    Mode           // set by Basic
+	isResult bool           // set by MarkAsResult
 }
 
 // Waits returns whether the job waits for its output, and how long; 0 means without a limit.
@@ -520,6 +521,7 @@ func (s *JobSpec) Validate() error {
 	}
 	s.validateFileName(bad)
 	s.validateSingleFile(bad)
+	s.validateLimit(bad)
 	s.validateSparkTable(bad)
 	s.validateFileBuckets(bad)
 	s.validateLanding(bad)

@@ -33,3 +33,23 @@ func (s *JobSpec) validateSingleFile(bad func(field, format string, a ...any)) {
 		}
 	}
 }
+
+// MarkAsResult states that the one file of the job is delivered by the caller, to a path or to standard output. The mark
+// does not leave this process.
+func (s *JobSpec) MarkAsResult() { s.isResult = true }
+
+// validateLimit refuses a limit unless one task reads the rows in the order in which they are written.
+func (s *JobSpec) validateLimit(bad func(field, format string, a ...any)) {
+	switch {
+	case s.Limit == 0:
+	case s.Limit < 0:
+		bad("limit", "%d: want 1 or more", s.Limit)
+	case len(s.Stages) > 0:
+		bad("limit", "it does not apply to a query: write LIMIT in the SQL")
+	case !s.SingleFile && !s.isResult:
+		bad("limit", "it is for a single file: use `sluice convert`, or --single-file")
+	case len(s.SortWithin)+len(s.UniqueBy) > 0 || s.ShuffleRows != "":
+		bad("limit", "it stops reading after the first rows, and --sort-within, --shuffle-rows and --unique-by need all of "+
+			"them: write a file without --limit, and convert that file with --limit")
+	}
+}

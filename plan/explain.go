@@ -130,6 +130,9 @@ func (p *Plan) explainRemoval(ctx context.Context, e *layout.Explanation, in lay
 		p.request.OldFile.Path != "":
 		rows = newRows(ctx, p.Survey)
 	}
+	if p.Job.Limit > 0 {
+		rows = min(rows, p.Job.Limit)
+	}
 	outcome := replace.Outcome{New: removal.Size{Rows: rows}, Filtered: filtered, Changes: e.Changes}
 	removed, notes, err := p.forecast(ctx, outcome, func() ([]layout.PartitionRows, error) {
 		if in.Partitions != nil || in.Job.InputBytes > maxCountedBytes {

@@ -131,6 +131,9 @@ func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err e
 		return nil, err
 	}
 	r.typed = &spec
+	if job.Limit > 0 { // one task must count all rows
+		r.Execution = model.ExecutionFused
+	}
 	for range maxPlans {
 		p, err = r.prepare(ctx, job)
 		// With ErrOtherLayout the catalog has created the table with other field ids than planned.

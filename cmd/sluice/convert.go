@@ -48,6 +48,7 @@ Manual: docs/guides/convert.md`,
 		Example: `  sluice convert sales.csv sales.parquet
   sluice convert 'logs/*.jsonl' s3://lake/logs.parquet --compression zstd
   sluice convert sales.parquet - --format ndjson
+  sluice convert events.parquet sample.csv --limit 1000
   sluice convert raw.csv clean.csv --unique-by '*' --on-bad-record skip
   sluice convert mart report.csv.gz --where "day = '2024-05-01'"`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -74,6 +75,7 @@ Manual: docs/guides/convert.md`,
 			}
 			j.known = job{JobSpec: model.JobSpec{Input: args, SingleFile: to == nil}}
 			j.given(c.Flags(), &j.known)
+			j.known.MarkAsResult()
 			job, err := j.check(c, j.known)
 			if err != nil {
 				return err

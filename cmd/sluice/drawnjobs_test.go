@@ -115,6 +115,7 @@ var drawnOptions = [][]string{{
 var optionsNotDrawn = map[string][]string{
 	"they are the arguments of a query":           {"inputs", "stages"},
 	"each job on an Iceberg table has them":       {"catalog", "out_table"},
+	"it is only for a single file":                {"limit"},
 	"the job would never end":                     {"every"},
 	"they limit tasks, and the plan ignores them": {"pool", "max_threads", "max_memory", "max_scratch", "replicas"},
 }

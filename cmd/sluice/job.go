@@ -174,7 +174,7 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 func (j *jobFlags) refuseZero(fs *pflag.FlagSet) error {
 	var errs []error
 	fs.VisitAll(func(f *pflag.Flag) {
-		if !f.Changed {
+		if !f.Changed || (f.Name == "limit" && f.Annotations[sectionKey] == nil) { // read and head have their own
 			return
 		}
 		v, ok := fieldOf(reflect.ValueOf(&j.flags).Elem(), keyOf(f.Name))

@@ -70,6 +70,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionInput, "merge_schema",
 		"accept input files with different schemas: missing columns become null, and differing types are widened, such as int to double")
 	j.bindInput(c)
+	j.option(c, sectionInput, "limit", "write only the first `N` rows that match --where, and stop reading there; for a single file")
 	j.option(c, sectionInput, "on_bad_file",
 		"`HOW`: how to handle a damaged input file: fail (default) stops the job; skip leaves the file out and reports it, but reads every file twice",
 		valuesOf(model.BadFileFail, model.BadFileSkip)...)

@@ -83,6 +83,7 @@ var commonFlags = map[string][]flagSummary{
 	"convert": slices.Concat([]flagSummary{
 		{"select", "keep or rename COLUMNS, such as 'id, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
+		{"limit", "write only the first N rows"},
 		{"sort-within", "sort all rows by COLUMNS, such as 'ts desc'"},
 		uniqueSummary,
 		{"file-name-column", "add a column NAME with each row's file path"},

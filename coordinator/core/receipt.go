@@ -78,7 +78,8 @@ func (j *job) rowsMismatch() string {
 		return j.stageMismatch()
 	}
 	read, written, filtered, bad := j.rows()
-	if (read+bad == j.rowsOfInput() || j.Conf.RecordInput()) && written == read-filtered {
+	atLimit := j.Spec.Limit > 0 && written == j.Spec.Limit
+	if (read+bad == j.rowsOfInput() || j.Conf.RecordInput() || atLimit) && written == read-filtered {
 		return j.changeMismatch()
 	}
 	s := fmt.Sprintf("%d rows in the input's footers, %d read, %d written", j.rowsOfInput(), read, written)

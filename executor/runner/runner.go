@@ -192,6 +192,13 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	var err error
 	rows := r.Spec.Split.Rows
 	loading := resources.Reading
+	var limited *input.Limited
+	if limit := r.Conf.Spec.Limit; limit > 0 {
+		if limited, err = input.NewLimited(&r.Conf); err != nil {
+			return write.Config{}, err
+		}
+		rows = min(rows, limit)
+	}
 	if r.Source != nil {
 		rows = 0
 		loading = resources.Waiting
@@ -205,6 +212,10 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	}
 	if err != nil {
 		return write.Config{}, err
+	}
+	if limited != nil {
+		limited.Source, limited.Drains = source, r.Source != nil
+		source = limited
 	}
 	source = meteredSource{source, r.meter, loading}
 	if r.drained != nil {

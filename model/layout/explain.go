@@ -196,6 +196,7 @@ func Explain(in ExplainInput) Explanation {
 			e.FilesOut.Value = 1 // without rows
 		}
 	}
+	e.limit(in)
 	e.FileBytes = figure(e.BytesOut.Value/max(e.FilesOut.Value, 1), Estimate)
 	if in.Deletes {
 		e.RowsIn.Kind = UpperBound
@@ -216,6 +217,20 @@ func Explain(in ExplainInput) Explanation {
 				in.Job.Skipped[0].Error)})
 	}
 	return e
+}
+
+// limit corrects the figures of a job that stops after some rows. Where a condition finds the last of them is not known.
+func (e *Explanation) limit(in ExplainInput) {
+	limit := in.Spec.Limit
+	if limit == 0 || limit >= in.Job.InputRows {
+		return
+	}
+	e.BytesOut.Value = int64(float64(e.BytesOut.Value) * float64(limit) / float64(in.Job.InputRows))
+	e.BytesIn.Kind = UpperBound
+	e.RowsIn.Kind = UpperBound
+	if in.Job.Conf.Where == "" {
+		e.RowsIn = figure(limit, Exact)
+	}
 }
 
 // Layout is JobSpec.Layout with the number of hash partitions that the plan has chosen.

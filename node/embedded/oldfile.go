@@ -29,6 +29,9 @@ func (f *singleFile) examine(ctx context.Context, fsys vfs.FS) error {
 		f.old.Input, f.old.IsOnlyInput = found[at].Path, len(found) == 1
 	}
 	switch {
+	case f.old.Input != "" && f.spec.Limit > 0:
+		return model.Failf(model.ReasonUser, "limit: %s is also an input, and would lose its other rows: choose another name",
+			f.spec.Out)
 	case len(found) < 2 || f.old.Input == "":
 		f.warnOfCopy(ctx, fsys)
 	case slices.ContainsFunc(f.spec.Input, f.isAt):

@@ -37,6 +37,7 @@ func NewResult(tempDirs []string, spec *model.JobSpec) (*Result, error) {
 func writeOneFile(spec *model.JobSpec, dir string) {
 	spec.Out = dir
 	spec.SingleFile = false
+	spec.MarkAsResult()
 	spec.Mode = model.ModeError
 	spec.TargetFileSize = resultBytes
 	spec.NoFsync = true

@@ -75,6 +75,7 @@ type Rows struct {
 	Rule                       Rule
 	Where, Matching            string
 	DeleteWhere                string
+	Limit                      int64
 	Select, UniqueBy, NewestBy []string
 	OnBadRecord                model.OnBadRecord
 }

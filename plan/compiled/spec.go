@@ -42,6 +42,7 @@ func (j *Job) copyOptions(s *model.JobSpec) {
 	s.Unify = j.Unify
 
 	s.Select = j.Select
+	s.Limit = j.Limit
 	s.UniqueBy = j.UniqueBy
 	s.NewestBy = j.NewestBy
 	s.DeleteWhere = j.DeleteWhere

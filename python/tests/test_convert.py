@@ -507,3 +507,12 @@ def test_fields_of_a_struct_keep_their_meaning() -> None:
     assert sluice.read("runs.parquet", columns=["run.n"]).to_pydict() == {"n": [1, None]}
     sluice.write_dataset(pa.table({"p": [{"mag": 1.5}, None]}), "mags", select=["p.mag"])
     assert duckdb.sql("select mag from 'mags/*.parquet'").fetchall() == [(1.5,), (None,)]
+
+
+def test_a_limit() -> None:
+    sluice.convert("sales.csv", "first.parquet", where="shop = 'north'", limit=1)
+    assert duckdb.sql("select id from 'first.parquet'").fetchall() == [(1,)]
+    frame = pa.table({"id": range(500_000)})
+    batches = pa.RecordBatchReader.from_batches(frame.schema, frame.to_batches(1000))
+    sluice.write_dataset(batches, "frame.parquet", single_file=True, where="id > 1500", limit=2)
+    assert duckdb.sql("select id from 'frame.parquet'").fetchall() == [(1501,), (1502,)]

@@ -311,6 +311,11 @@ func (s *Source) Close() error {
 	}
 	s.workers.Wait()
 	err := errors.Join(closeAll(s.open), s.masks.close())
+	if s.at < len(s.open) && s.open[s.at].returned > 0 { // a limit has ended the rows within this file
+		if records, ok := s.open[s.at].file.(*recordsFile); ok {
+			s.badRecords.Add(recordfile.BadRecords(records.counts))
+		}
+	}
 	s.open = nil
 	s.at = 0
 	s.opener.spare = parallel.Spares[recordfile.Batch]{}
