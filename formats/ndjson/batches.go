@@ -49,6 +49,7 @@ func (in *inference) addLater(text []byte, s *source) error {
 		b := &sampleBatch{text: make([]byte, 0, sampleBatchBytes+sampleBatchBytes/16)}
 		b.scanner = scanner{maxNesting: in.maxNesting, nan: in.nan}
 		b.set, b.earlier = in.set, in.earlier
+		b.options.Renames = in.options.Renames
 		b.table = textinfer.Table{Limit: in.table.Limit}
 		in.open = b
 	}
