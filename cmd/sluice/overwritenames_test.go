@@ -19,6 +19,10 @@ func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
 	s := newSettingsScene(t, 1)
 	s.twoExports()
 	s.must("repartition monday.csv" + splitByLand)
+	query := func(input string) string {
+		s.write("job.yaml", "inputs: {t: "+input+"}\nstages: [{name: all_rows, sql: from t}]\n")
+		return "run -f job.yaml --mode overwrite" + splitByLand
+	}
 	others := []string{"lands/load.py", "lands/_mine.csv", "lands/DE.csv.gz", "lands/totals.jsonl"}
 	for _, more := range []string{"lands/notes.txt", "lands/old/DE.csv"} { // a directory prevents the exchange
 		others = append(others, more)
@@ -32,7 +36,7 @@ func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
 			s.wantSaid(r, `files that fit "{value}.csv": DE.csv, FR.csv`, true)
 		}
 		s.wantRows("FROM 'lands/[A-Z]*.csv'", "3|DE", "4|IT")
-		s.must("query 'from t' --input t=monday.csv --mode overwrite" + splitByLand)
+		s.must(query("monday.csv"))
 		s.wantRows("FROM 'lands/[A-Z]*.csv'", "1|DE", "2|FR")
 		for _, name := range others {
 			s.wantFile(name, "mine")
@@ -42,7 +46,7 @@ func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
 	for _, in := range []string{"lands", "lands/DE.csv", "'l*/DE.csv'", "link.csv"} {
 		s.refused("repartition --mode overwrite "+in+splitByLand, exitUsage, "holds the input")
 	}
-	s.refused("query 'from t' --input 't=l*/DE.csv' --mode overwrite"+splitByLand, exitUsage, "holds the input")
+	s.refused(query("l*/DE.csv"), exitUsage, "holds the input")
 
 	const byInput = " --file-name 'x-{input}' --partition-by land --mode overwrite --out inputs"
 	s.must("repartition monday.csv --compression zstd" + byInput)

@@ -42,6 +42,7 @@ options, and B as the job wrote it.`,
 				return err
 			}
 			j.Input, j.Out = j.Input[:1], j.Input[1]
+			j.InputFormat, j.CSVDelimiter = flags.flags.InputFormat, flags.flags.CSVDelimiter // the tabs of tsv are only for A
 			return a.verify(c.Context(), j, progress)
 		},
 	}

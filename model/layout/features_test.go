@@ -118,7 +118,7 @@ var decisions = map[string]decision{
 	"Mode=upsert":          ignored(planned),
 	"Mode=delete":          ignored(planned),
 
-	"JobSpec.Limit": ignored(planned),
+	"JobSpec.Limit": ignored("a job with it runs in one process"),
 
 	"JobSpec.DeleteWhere":  ignored(planned),
 	"JobConf.Deletes":      needs(model.FeatureFeedDeletes),

@@ -3,6 +3,7 @@ package source
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -52,9 +53,15 @@ func renamedSelection(where *filter.Expr, text string, terms []string) (statsOf 
 	}
 	statsOf = slices.AppendSeq(where.Columns(), maps.Values(storedNames(func(string) bool { return false })))
 	return statsOf, func(s *table.Snapshot) (table.Selection, error) {
-		stored, err := filter.Parse(filter.Rename(text, storedNames(func(name string) bool {
+		isColumn := func(name string) bool {
 			return slices.ContainsFunc(s.Fields, func(f table.Field) bool { return f.Name == name })
-		})))
+		}
+		names := storedNames(isColumn)
+		isField := func(name string) bool { return strings.Contains(names[name], ".") && !isColumn(names[name]) }
+		if slices.ContainsFunc(where.Columns(), isField) { // only the statistics in the files apply to it
+			return table.Selection{Needs: func(*table.File) bool { return true }}, nil
+		}
+		stored, err := filter.Parse(filter.Rename(text, names))
 		if err != nil {
 			return table.Selection{}, err
 		}
