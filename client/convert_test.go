@@ -52,7 +52,8 @@ func TestALimitAndTheFormatTSV(t *testing.T) {
 	if err := os.WriteFile(in, []byte("id,name\n1,a\n2,b\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Run(t.Context(), JobSpec{Input: []string{in}, Out: out, SingleFile: true, Limit: 1, Format: FormatTSV}, options(t))
+	spec := JobSpec{Input: []string{in}, Out: out, SingleFile: true, Limit: 1, Format: FormatTSV}
+	_, err := Run(t.Context(), spec, options(t))
 	if got, _ := os.ReadFile(out); err != nil || string(got) != "id\tname\n1\ta\n" {
 		t.Errorf("got %q, %v", got, err)
 	}

@@ -19,8 +19,8 @@ const (
 	FormatAvro    Format = "avro" // only for input
 	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
 	FormatJSONArray Format = "json-array"
-	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with tabs,
-	// and by FormatNDJSON.
+	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with
+	// tabs, and by FormatNDJSON.
 	FormatTSV  Format = "tsv"
 	FormatJSON Format = "json"
 )
@@ -51,7 +51,7 @@ func (s *JobSpec) normalizeFormat() {
 	}
 }
 
-// normalizeInputFormat does the same for the input. The output's format must be known, apart from that of a single file.
+// normalizeInputFormat does the same for the input. The format of a directory must be known by then.
 func (s *JobSpec) normalizeInputFormat() {
 	switch s.InputFormat {
 	case FormatJSON:

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
-// Rename gives a top-level column of the input another name. If a file has no such column, From can be the dotted path of
-// a field of a structure, which then becomes a column; see Renames.PathOf.
+// Rename gives a top-level column of the input another name. If a file has no such column, From can be the dotted path
+// of a field of a structure, which then becomes a column; see Renames.PathOf.
 type Rename struct {
 	From string `json:"from"`
 	To   string `json:"to"`

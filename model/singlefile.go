@@ -34,8 +34,8 @@ func (s *JobSpec) validateSingleFile(bad func(field, format string, a ...any)) {
 	}
 }
 
-// MarkAsResult states that the one file of the job is delivered by the caller, to a path or to standard output. The mark
-// does not leave this process.
+// MarkAsResult states that the one file of the job is delivered by the caller, to a path or to standard output. The
+// mark does not leave this process.
 func (s *JobSpec) MarkAsResult() { s.isResult = true }
 
 // validateLimit refuses a limit unless one task reads the rows in the order in which they are written.

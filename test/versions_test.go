@@ -141,7 +141,8 @@ func TestFieldsOfStructsNeedNewProcesses(t *testing.T) {
 	old, dir := released.Program(t, "..", released.Last), t.TempDir()
 	writeParquet(t, dir+"/in/a.parquet", "SELECT 1 AS id, {'mag': 2.5} AS p")
 	job := []string{"repartition", dir + "/in", "--select", "id, p.mag as m", "--out", dir + "/out", "--coordinator"}
-	for _, c := range []string{startVersions(t, old, program), startVersions(t, program, old, "--executor-timeout", "3s")} {
+	oldExecutor := startVersions(t, program, old, "--executor-timeout", "3s")
+	for _, c := range []string{startVersions(t, old, program), oldExecutor} {
 		if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "fields of structs") {
 			t.Errorf("want a refusal that names the fields\n%s", r)
 		}

@@ -16,8 +16,9 @@ func (s *scene) wantEqual(got, want string) {
 
 // quakes has nulls at every level, and a field with the name of a column.
 const quakes = `SELECT i AS id, CASE WHEN i % 7 > 0 THEN {
-	'id': 'q' || i, 'mag': CASE WHEN i % 5 > 0 THEN i % 90 / 10 + 0.05 END, 'ms': 1714557600000 + i * 60000, 'tags': [i, NULL],
-	'at': CASE WHEN i % 3 > 0 THEN {'land': 'c' || i % 4, 'depth km': i % 100} END} END AS p FROM range(5000) t(i)`
+	'id': 'q' || i, 'mag': CASE WHEN i % 5 > 0 THEN i % 90 / 10 + 0.05 END, 'ms': 1714557600000 + i * 60000,
+	'tags': [i, NULL], 'at': CASE WHEN i % 3 > 0 THEN {'land': 'c' || i % 4, 'depth km': i % 100} END} END AS p
+	FROM range(5000) t(i)`
 
 func TestSelectTakesFieldsOfStructs(t *testing.T) {
 	testpart.Only(t, "e2e")

@@ -31,7 +31,7 @@ type record struct {
 	Compaction bool `json:"compaction,omitempty"`
 	// ChangesRows is that of layout.Replacement, for the same process.
 	ChangesRows bool `json:"changes_rows,omitempty"`
-	// ReusesNames reports that new files can have the names of old ones, and are not in the output before the commit point.
+	// ReusesNames reports that new files can have the names of old ones. None is in the output before the commit point.
 	ReusesNames bool `json:"reuses_names,omitempty"`
 }
 

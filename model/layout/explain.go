@@ -219,7 +219,7 @@ func Explain(in ExplainInput) Explanation {
 	return e
 }
 
-// limit corrects the figures of a job that stops after some rows. Where a condition finds the last of them is not known.
+// limit corrects the figures of a job that stops after some rows. With a condition, it may read all rows.
 func (e *Explanation) limit(in ExplainInput) {
 	limit := in.Spec.Limit
 	if limit == 0 || limit >= in.Job.InputRows {

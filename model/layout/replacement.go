@@ -24,8 +24,8 @@ type Replacement struct {
 	DropsKeys bool `json:"drops_keys,omitempty"`
 	// Spares reports that documents and repositories in the scope stay, and that their changes are no conflict.
 	Spares bool `json:"spares,omitempty"`
-	// Names, if set, is a regular expression for the paths that the pattern of the job can give. Spares then applies to all
-	// other files, and a new file can have the name of an old one.
+	// Names, if set, is a regular expression for the paths that the pattern of the job can give. Spares then applies to
+	// all other files, and a new file can have the name of an old one.
 	Names string `json:"names,omitempty"`
 	// Implicit reports that the new rows select the partitions that go, so that a stray row can replace a partition.
 	Implicit bool `json:"implicit,omitempty"`

@@ -39,7 +39,8 @@ func checkFileName(job *compiled.Job, old []layout.OldFile) error {
 	if len(old) == 0 {
 		return nil
 	}
-	if job.FileName.FromData() && slices.ContainsFunc(old, func(f layout.OldFile) bool { return publish.IsMarker(f.Path) }) {
+	isMarker := func(f layout.OldFile) bool { return publish.IsMarker(f.Path) }
+	if job.FileName.FromData() && slices.ContainsFunc(old, isMarker) {
 		return model.Failf(model.ReasonUser, "file_name: %q is for a plain directory, and %s is a dataset that remembers "+
 			"earlier jobs: choose another --out", job.FileName, job.Out)
 	}

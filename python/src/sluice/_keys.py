@@ -69,6 +69,7 @@ class JobOptions(TLSOptions, total=False):
     select: Names
     where: str
     on_bad_file: Literal["fail", "skip"]
+    limit: int
     plain_files: bool
     partition_by: Names
     by: Names
@@ -105,8 +106,8 @@ class JobOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -203,7 +204,7 @@ class LayoutOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -264,6 +265,7 @@ class ConvertOptions(StoreOptions, total=False):
     select: Names
     where: str
     on_bad_file: Literal["fail", "skip"]
+    limit: int
     plain_files: bool
     sort_within: Names
     shuffle_rows: int
@@ -279,8 +281,8 @@ class ConvertOptions(StoreOptions, total=False):
     verify: Literal["rows", "content"]
     bloom_filter: Names
     delta: bool
-    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -356,8 +358,8 @@ class QueryKeys(TLSOptions, total=False):
     delta: bool
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -459,7 +461,7 @@ class DeleteOptions(TLSOptions, total=False):
     writer_time_zone: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -543,7 +545,7 @@ class ReadOptions(StoreOptions, total=False):
     hive_types: Names
     limit: int
     plain_files: bool
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
