@@ -845,6 +845,10 @@ const (
 	FormatAvro    Format = model.FormatAvro // only for input
 	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
 	FormatJSONArray Format = model.FormatJSONArray
+	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with
+	// tabs, and by FormatNDJSON.
+	FormatTSV  Format = model.FormatTSV
+	FormatJSON Format = model.FormatJSON
 )
 
 // FormatDelta is the format of an output that is a Delta table. The job creates it if it is missing.
@@ -1016,6 +1020,8 @@ type JobID = model.JobID
 //		// rows to read, such as "type = 'x' and ts >= '2024-01-01'"; empty means all
 //		Where     string
 //		OnBadFile OnBadFile
+//		// Limit is the number of rows after which the job ends; 0 means all rows.
+//		Limit int64
 //		// PlainFiles reads all files of a table, such as one of Delta or Iceberg, without its log.
 //		PlainFiles bool
 //
@@ -1052,6 +1058,9 @@ type JobID = model.JobID
 //		// the first of equal ones.
 //		UniqueBy []string
 //		NewestBy []string
+//		// DeleteWhere is a condition for the rows of an upsert that are deletes, such as "Op = 'D'". Such a row competes for
+//		// its key like any other. If it wins, the key has no row afterwards.
+//		DeleteWhere string
 //		// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
 //		Matching string
 //		// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is
@@ -1223,6 +1232,10 @@ type JobID = model.JobID
 //
 //	// Layout is how the job lays out its rows, for people: the partitioner, and the order within partitions.
 //	func (s *JobSpec) Layout() string
+//
+//	// MarkAsResult states that the one file of the job is delivered by the caller, to a path or to standard output. The
+//	// mark does not leave this process.
+//	func (s *JobSpec) MarkAsResult()
 //
 //	// NamesOutTable reports whether the options show that the output is a table. A directory can be one nevertheless.
 //	func (s *JobSpec) NamesOutTable() bool
@@ -1756,6 +1769,10 @@ type Removal = model.Removal
 //		Superseded int64
 //		// Removed are the stored rows that no row replaces.
 //		Removed int64
+//		// Deleted and Unmatched are the rows of JobSpec.DeleteWhere that win their key, with and without a stored row. The
+//		// rows that they delete count as Removed.
+//		Deleted   int64
+//		Unmatched int64
 //		// Ties is the number of keys of which a compaction keeps any one of several equally new rows.
 //		Ties int64
 //
@@ -1769,6 +1786,9 @@ type Removal = model.Removal
 //		// Evidence is set in the receipt of a delete that has committed.
 //		Evidence *Evidence
 //	}
+//
+//	// LeftOut returns the number of rows of the input that are not written.
+//	func (c *RowChanges) LeftOut() int64
 //
 //	// RowsOut returns the number of rows in the new files.
 //	func (c *RowChanges) RowsOut() int64

@@ -57,7 +57,7 @@ class TLSOptions(StoreOptions, total=False):
 var tlsKeys = []string{"tls_ca", "tls_cert", "tls_key"}
 
 // ofRows are the options of input files that apply to rows that a program sends, too.
-var ofRows = []string{"select", "where", "type", "max_record_size", "catalog", "merge_schema"}
+var ofRows = []string{"select", "where", "limit", "type", "max_record_size", "catalog", "merge_schema"}
 
 func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	var b strings.Builder

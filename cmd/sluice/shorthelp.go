@@ -97,7 +97,6 @@ var commonFlags = map[string][]flagSummary{
 		{"mode", "if FILE exists: error (default) or overwrite"},
 		{"format", "parquet, csv, tsv, ndjson, json-array or arrow"},
 		compressionSummary,
-		{"row-group-rows", "write row groups of N rows"},
 		dryRunSummary,
 	}, machineSummaries),
 	"repartition": slices.Concat(jobSummaries, []flagSummary{

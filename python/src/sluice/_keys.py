@@ -171,6 +171,7 @@ class LayoutOptions(TLSOptions, total=False):
     merge_schema: bool
     select: Names
     where: str
+    limit: int
     by: Names
     n: int
     range_by: Names
