@@ -119,6 +119,8 @@ var decisions = map[string]decision{
 	"Mode=delete":          ignored(planned),
 
 	"JobSpec.Limit": ignored("a job with it runs in one process"),
+	"Format=tsv":    ignored("Normalize replaces it"),
+	"Format=json":   ignored("Normalize replaces it"),
 
 	"JobSpec.DeleteWhere":  ignored(planned),
 	"JobConf.Deletes":      needs(model.FeatureFeedDeletes),
