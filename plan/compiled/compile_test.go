@@ -118,7 +118,7 @@ func fill(v reflect.Value, name string) {
 
 func withAllOptions(t *testing.T, mode model.Mode) (spec model.JobSpec, job compiled.Job) {
 	fill(reflect.ValueOf(&spec).Elem(), "")
-	spec.Mode = mode
+	spec.Mode, spec.DeleteWhere = mode, "gone" // it is parsed
 	job, err := compiled.From(spec)
 	plantest.Must(t, err)
 	return spec, job
