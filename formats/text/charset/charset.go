@@ -40,6 +40,7 @@ var aliases = map[string]encoding.Encoding{
 	"cp852": charmap.CodePage852, "ibm852": charmap.CodePage852, "852": charmap.CodePage852,
 	"cp858": charmap.CodePage858, "cp855": charmap.CodePage855, "cp865": charmap.CodePage865,
 	"macroman": charmap.Macintosh, "mac-roman": charmap.Macintosh, "mac_roman": charmap.Macintosh,
+	"latin-1": charmap.Windows1252, "latin_1": charmap.Windows1252, // as Python spells latin1
 }
 
 // New returns the charset of a name: those of the web standards (windows-1252, latin1, shift_jis, gb18030, utf-16le),

@@ -74,7 +74,8 @@ func TestSingleWrongBytesAreNoEncoding(t *testing.T) {
 
 func TestTextsAreDecoded(t *testing.T) {
 	for _, c := range []struct{ text, name string }{
-		{"german", "windows-1252"}, {"german", "latin1"}, {"czech", "cp1250"}, {"russian", "koi8-r"}, {"japan", "shift_jis"},
+		{"german", "windows-1252"}, {"german", "latin1"}, {"german", "latin-1"},
+		{"czech", "cp1250"}, {"russian", "koi8-r"}, {"japan", "shift_jis"},
 		{"japan", "utf-16le"}, {"russian", "utf-16be"},
 	} {
 		set, err := New(c.name)
