@@ -110,18 +110,23 @@ func TestAFileWithoutTheMarkHasNoDeletes(t *testing.T) {
 	s.wantPeople("2|Linz", "3|Enns")
 }
 
-func TestALandingZoneSetsAsideADeleteWithoutAVersion(t *testing.T) {
+func TestAFeedStopsAtAFileThatDoesNotFit(t *testing.T) {
 	testpart.Only(t, "gate")
 	s := newTableScene(t)
 	const job = "repartition zone --new --settle 0" + applyFeed
 	s.write("zone/LOAD1.csv", "id,v,city\n1,1,Graz\n2,1,Linz\n")
 	s.must(job)
-	s.write("zone/1.csv", "Op,id,v,city\nD,1,,\n")
-	s.write("zone/2.csv", "Op,id,v\nD,2,2\n")
-	s.write("zone/3.csv", "Op,id,v\nU,1,2\n")
-	r := s.must(job)
-	s.wantSaid(r, `column "v" of --newest-by is null`, true)
-	s.wantSaid(r, "3.csv", true)
+	s.write("zone/2.csv", "Op,id,v\nD,2,3\n")
+	for text, words := range map[string]string{
+		"Op,id,v,city\nD,1,,\n": `column "v" of --newest-by is null`, "Op,id,v\nU,2,2\n": `lack column "city"`,
+		"Op,id,v,city\nU,2,x,Wien\n": `"x"`, "Op,id,v,city\nD,,2,\n": "it is a delete",
+	} {
+		s.write("zone/1.csv", text)
+		s.refused(job, exitUsage, "1.csv", words)
+		s.wantPeople("1|Graz", "2|Linz")
+	}
+	s.write("zone/1.csv", "Op,id,v,city\nU,2,2,Wien\n")
+	s.must(job)
 	s.wantPeople("1|Graz")
 	s.write("zone/4.csv", "Op,id,v\nD,1,3\n")
 	s.must(job)
@@ -129,6 +134,16 @@ func TestALandingZoneSetsAsideADeleteWithoutAVersion(t *testing.T) {
 	s.write("zone/5.csv", "Op,id,v,city\nI,1,4,Wels\n")
 	s.must(job)
 	s.wantPeople("1|Wels")
+}
+
+func TestAFilterLosesNoDelete(t *testing.T) {
+	s := newTableScene(t)
+	s.write("load.csv", "Op,id,v,city\nI,1,1,Graz\nI,2,1,Graz\n")
+	s.wantSaid(s.must("repartition load.csv"+applyFeed), "nothing is deleted", true)
+	s.write("in.csv", "Op,id,v,city\nD,1,2,\nI,3,2,Linz\n")
+	s.refused("repartition in.csv"+applyFeed+` --where "city = 'Graz'"`, exitUsage, "in.csv", "let the deletes pass")
+	s.wantFeed("repartition in.csv"+applyFeed+` --where "(city = 'Graz') or (Op = 'D')"`, [5]int64{0, 0, 1, 0, 0})
+	s.wantPeople("2|Graz")
 }
 
 func TestWrongConditionsForDeletesAreRefused(t *testing.T) {

@@ -29,6 +29,9 @@ func (p *planner) concludeInput() {
 	// Only a read list lets a later job read the same input again. A job with --new also starts one for an output that
 	// has other rows.
 	r.Supersedes = p.job.From == compiled.NewFiles || (listing.ReplacesInput(p.job) && c.LeftOut() > 0)
+	if p.survey.Deletes != nil && c.Deleted+c.Unmatched == 0 { // a condition with a wrong value looks like this, too
+		p.note(model.CodeUnusedOption.Notef("nothing is deleted: no row with %s wins its key", p.job.DeleteWhere))
+	}
 	recordsInput := p.job.From == compiled.NewFiles || p.job.Once
 	if p.job.Replaces == compiled.ReplaceNothing && c.RowsOut() == 0 && len(r.Losing) == 0 && !recordsInput {
 		switch {

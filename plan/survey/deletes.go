@@ -3,14 +3,18 @@ package survey
 import (
 	"context"
 	"errors"
+	"fmt"
+	"runtime"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
@@ -29,12 +33,21 @@ func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, 
 	if in.Records != nil {
 		d.Required = append(d.Required, in.Records.Required...)
 	}
-	if !marks.TakesNulls() {
-		return d, nil // a file that lacks the columns is read with nulls, which are no deletes
+	if marks.TakesNulls() { // otherwise the nulls of a file that lacks the columns are no deletes
+		d.Unmarked, err = unmarkedFiles(ctx, r, s)
 	}
+	if err == nil && s.Job.Where != "" {
+		err = s.checkFilteredDeletes(ctx, d, marks)
+	}
+	return d, err
+}
+
+// unmarkedFiles returns the sorted paths of the files that lack all columns of the condition for deletes.
+func unmarkedFiles(ctx context.Context, r *Request, s *Survey) ([]string, error) {
+	in := s.Schema.Input
 	names, paths := s.Job.MarkColumns(), make([]string, len(in.Files))
 	o := footers.Options{FS: r.FS, Job: &r.Job, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers}
-	err = parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
+	err := parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
 		f := &in.Files[i]
 		if f.Rewritten || len(lists.Without(names, hive.Names(f.RelPath))) < len(names) {
 			return nil
@@ -45,8 +58,37 @@ func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, 
 		}
 		return err
 	})
-	d.Unmarked = slices.Sorted(slices.Values(lists.Without(paths, []string{""})))
-	return d, err
+	return slices.Sorted(slices.Values(lists.Without(paths, []string{""}))), err
+}
+
+// checkFilteredDeletes refuses a job whose filter is null for a delete, which often has nothing but its key. Leaving it
+// out would keep a deleted row, and applying it could remove a row that another table of the feed has.
+func (s *Survey) checkFilteredDeletes(ctx context.Context, d *model.FeedDeletes, marks *filter.Filter) error {
+	e, err := filter.Parse(fmt.Sprintf("(%s) or not (%[1]s)", s.Job.Where))
+	if err != nil {
+		return err
+	}
+	known, err := e.Bind(s.Schema.Reading())
+	if err != nil {
+		return err
+	}
+	rows, n := s.Rows(), len(marks.Leaves())
+	groups := rows.RowGroups()
+	return parallel.Each(ctx, rows.Goroutines(runtime.GOMAXPROCS(0)), len(groups), func(i int) error {
+		f := &s.Files()[groups[i].File]
+		if f.Rewritten || slices.Contains(d.Unmarked, f.Path) {
+			return nil
+		}
+		return rows.EachBatch(ctx, groups[i], append(marks.Leaves(), known.Leaves()...), func(_ int, b *sample.Batch) error {
+			deletes := marks.Select(b.Vectors[:n], b.Rows, 0, nil)
+			if len(sample.Without(deletes, known.Select(b.Vectors[n:], b.Rows, 0, nil))) == 0 {
+				return nil
+			}
+			return model.Failf(model.ReasonUser, "where: %s has a delete for which the condition is null, so its row "+
+				"would stay: let the deletes pass with --where %s", f.Path,
+				quote.Word(fmt.Sprintf("(%s) or (%s)", s.Job.Where, d.Where)))
+		})
+	})
 }
 
 // unlessDeletes returns the columns that a file lacks, or only those of the key if all its rows are deletes.

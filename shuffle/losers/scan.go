@@ -57,6 +57,8 @@ type nullKey struct {
 	// Version is the column that is null in a delete, and Required the one that is null in another row.
 	Version  string `json:"version,omitempty"`
 	Required string `json:"required,omitempty"`
+	// Delete reports that the row with the null key is a delete.
+	Delete bool `json:"delete,omitempty"`
 
 	Unit     int   `json:"unit"` // in the item
 	Position int64 `json:"position"`
@@ -169,7 +171,7 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		}
 		row, err := s.scatter(ctx, key, version, deletes, firstRowOf(s.Side, first+unit)+rowID(position), out)
 		if errors.Is(err, errNullKey) {
-			result.Null = &nullKey{Unit: unit, Position: position + int64(row)}
+			result.Null = &nullKey{Unit: unit, Position: position + int64(row), Delete: deletes != nil && deletes[row] == 1}
 		}
 		for i := range summarizers {
 			summarizers[i].addBatch(&key.columns[i])

@@ -300,6 +300,9 @@ func (null *nullKey) failure(r Rows, rows []int64, rule Rule, key Key) error {
 		advice = "remove such rows with `sluice delete --where`, or add a column to the key"
 	default:
 	}
+	if null.Delete {
+		advice = "it is a delete, so take the key from a column that deletes have, too"
+	}
 	reason := model.ReasonUser
 	if r.Conf.Spec.New { // the job begins again, and sets the file aside
 		reason = model.ReasonInput

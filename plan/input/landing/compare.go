@@ -211,7 +211,7 @@ func (c *comparison) examineAll(ctx context.Context, found []parquet.Found) ([]F
 			c.run.Missing = append(c.run.Missing, found[i].Path)
 		case errors.Is(err, errChanged) || storage.IsKind(err, storage.Changed):
 			c.run.unread.settling++
-		case unreadable:
+		case unreadable && c.run.job.DeleteWhere == "": // later files of a change feed must not overtake it
 			c.run.SetAside(found[i], err.Error(), true) // another mode, owner or class of storage is not another version
 		default:
 			return nil, model.AsFailure(fmt.Errorf("reading %s: %w", found[i].Path, err), model.ReasonIO)

@@ -39,6 +39,8 @@ type selection struct {
 	// suspectErr is the first error of a file that wrong options can have caused. The job fails with it if no file fits,
 	// unless optionsWorked is set.
 	suspectErr error
+	// firstAside describes the first file that was set aside.
+	firstAside string
 }
 
 // surveyOfFitting returns the survey of the new files that fit; nil if there are none. The others are removed from the
@@ -67,6 +69,10 @@ func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err err
 		s, err = c.surveyOfCompatible(ctx)
 	}
 	n.job = c.request.Job // with the types of late values
+	if err == nil && c.firstAside != "" && n.job.DeleteWhere != "" {
+		return nil, model.Failf(model.ReasonUser, "%s; a change feed stops at such a file, because loading it later could "+
+			"bring deleted rows back: correct the file or the options, or leave it out with --exclude", c.firstAside)
+	}
 	if err == nil && s == nil && !c.optionsWorked {
 		err = c.suspectErr
 	}
@@ -93,7 +99,9 @@ func (c *selection) setAside(f parquet.Found, err error, waits bool) {
 		c.suspectErr = err
 	}
 	c.request.Disputes = textinfer.AppendDispute(c.request.Disputes, err)
-	c.run.SetAside(f, strings.TrimPrefix(err.Error(), f.Path+": "), waits)
+	why := strings.TrimPrefix(err.Error(), f.Path+": ")
+	c.firstAside = cmp.Or(c.firstAside, f.Path+": "+why)
+	c.run.SetAside(f, why, waits)
 }
 
 // setAsideAll removes the files that have an error. errs has an entry for each file.
