@@ -124,8 +124,8 @@ merge.when_not_matched_insert_all('''s."Op" <> 'D' ''', except_cols=['Op']).exec
     peers = {"deltalake": merge(f"t.{KEY} = s.{KEY}", True),
              "deltalake, by partition": merge(f"t.{KEY} = s.{KEY} and t.hour = s.hour", False)}
     newest = NEWEST.format(f"read_parquet([{EVENTS}, 'feed.parquet'])")
-    return Job(["repartition", "feed.parquet", "--out", "out", "--mode", "upsert", "--unique-by", KEY, "--newest-by", VERSION,
-                "--delete-where", "Op = 'D'", "--select", "* exclude (Op)"], peers,
+    return Job(["repartition", "feed.parquet", "--out", "out", "--mode", "upsert", "--unique-by", KEY,
+                "--newest-by", VERSION, "--delete-where", "Op = 'D'", "--select", "* exclude (Op)"], peers,
                f"from ({newest}) anti join (from 'feed.parquet' where Op = 'D') using ({KEY})", 2)
 
 

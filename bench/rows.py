@@ -73,7 +73,8 @@ def compare(name: str, job: Job, options: argparse.Namespace) -> Iterator[list[o
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("jobs", nargs="*", metavar="JOB", help="some of: dedupe, scattered, recent, named, feed, people, old")
+    parser.add_argument("jobs", nargs="*", metavar="JOB",
+                        help="some of: dedupe, scattered, recent, named, feed, people, old")
     parser.add_argument("--rows", type=int, default=2_000_000)
     parser.add_argument("--pairs", type=int, default=5, help="runs of each engine")
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), type=os.path.abspath)
