@@ -56,6 +56,8 @@ func TestKilledAtEveryChange(t *testing.T) {
 
 // TestKilledWhileNamesAreReplaced does the same for an overwrite with {value}, whose new files have the names of old
 // ones. A directory that stays prevents the exchange of the output.
+//
+//sluice:part faults
 func TestKilledWhileNamesAreReplaced(t *testing.T) {
 	t.Parallel()
 	killable, stride := killableProgram(t), 3
