@@ -23,14 +23,14 @@ func TestTheRecipeForDebeziumBeginsWithADump(t *testing.T) {
 	for _, format := range []string{"parquet", "delta"} {
 		t.Run(format, func(t *testing.T) {
 			s := newScene(t, "", duckdbtest.Program(t).Path)
-			wantRows := func(filter string) {
+			wantRows := func(dataset, filter string, rows ...string) {
 				t.Helper()
-				files := "customers/*.parquet"
+				files := dataset + "/*.parquet"
 				if format == "delta" {
 					files = t.TempDir() + "/rows.parquet"
-					s.must("convert customers " + files)
+					s.must("convert " + dataset + " " + files)
 				}
-				s.wantRows("SELECT id, city FROM '"+files+"' "+filter+" ORDER BY id", "1|Wels", "3|Enns")
+				s.wantRows("SELECT id, city FROM '"+files+"' "+filter+" ORDER BY id", rows...)
 			}
 			s.write("dump.csv", "id,city\n1,Graz\n2,Linz\n3,Enns\n")
 			s.must(find("repartition dump") + " --format " + format)
@@ -40,12 +40,14 @@ func TestTheRecipeForDebeziumBeginsWithADump(t *testing.T) {
 			if format == "parquet" {
 				s.must(find("compact customers"))
 			}
-			s.write("zone/late.json", `{"id":2,"city":"Steyr","__deleted":"false","__lsn":9}`+"\n")
-			s.must(find("repartition zone"))
-			filter, _, _ := strings.Cut(find("where __deleted"), " order by")
-			wantRows(filter)
-			s.must(find("delete customers"))
-			wantRows("")
+			wantRows("customers", "", "1|Wels", "3|Enns")
+
+			s.must(find("repartition zone/1.json") + " --format " + format)
+			s.write("late.json", `{"id":2,"city":"Steyr","__deleted":"false","__lsn":9}`+"\n")
+			s.must(find("repartition late.json"))
+			wantRows("marked", strings.TrimSuffix(find("where __deleted"), `"`), "1|Wels")
+			s.must(find("delete marked"))
+			wantRows("marked", "", "1|Wels")
 		})
 	}
 }

@@ -267,7 +267,7 @@ func TestAJobThatChangesRowsShowsItsCounts(t *testing.T) {
 	del.Receipt.Changes = &model.RowChanges{Removed: 1200, DroppedFiles: 2, Evidence: &model.Evidence{}}
 	h := open(t, "", Config{Cluster: &fakeCluster{jobs: []model.JobStatus{upsert, del}}})
 	get(t, h, "/jobs/"+string(upsert.Job)).shows(http.StatusOK,
-		"1 inserted, 2 replaced, 3 skipped as duplicate or outdated, 0 removed", "5 files of").lacks("Evidence")
+		"1 inserted, 2 replaced, 3 skipped as duplicate or outdated, 0 stored duplicates removed", "5 files of").lacks("Evidence")
 	get(t, h, "/jobs/"+string(del.Job)).shows(http.StatusOK, "1,200 removed", "2 files with all rows",
 		"the content hashes add up", "matching: /people.csv").lacks("inserted")
 	r := history.Of(del)
