@@ -99,7 +99,7 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		func(f *pflag.Flag) bool { return f.Name != "every" })
 	b.WriteString("    max_bytes: Size\n    max_time: str\n    older_than: str\n") // no keys of a job
 	class("ReadOptions", "read", "The options of `read`.",
-		func(f *pflag.Flag) bool { return f.Name != "select" && f.Name != "where" })
+		func(f *pflag.Flag) bool { return f.Name != "select" && f.Name != "where" && f.Name != "limit" })
 	class("VerifyOptions", "verify", "The options of `verify`.",
 		func(f *pflag.Flag) bool {
 			return slices.Contains([]string{"select", "where", "csv-out-delimiter"}, f.Name)

@@ -544,7 +544,6 @@ class ReadOptions(StoreOptions, total=False):
     prefer: Literal["path", "file"]
     file_name_column: str
     hive_types: Names
-    limit: int
     plain_files: bool
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     schema: Path | None
