@@ -349,7 +349,7 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 		t := n.holdsNumber(s.Min)
 		return t == yes, t == no
 	}
-	if n.test.dates && !(IsDate(string(s.Min)) && bytes.Equal(s.Min, s.Max)) {
+	if n.test.dates && (!IsDate(string(s.Min)) || !bytes.Equal(s.Min, s.Max)) {
 		return true, true // so a plan finds the partitions that are no dates, and can refuse them
 	}
 	if len(n.test.numbers) > 0 {
