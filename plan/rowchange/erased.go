@@ -53,7 +53,8 @@ func (p *planner) warnOfErased(ctx context.Context, key losers.Key, input losers
 	if len(erased) > 0 {
 		slices.Sort(files)
 		p.note(model.CodeDataRemoved.Warningf("the upsert erases stored values of %s, because a column whose type you "+
-			"state with --type or --schema may be missing; without that option it refuses such files: %s",
+			"state with --type or --schema may be missing, and so may one of --delete-where; without that option it "+
+			"refuses such files: %s",
 			model.NameSome(erased), model.NameSome(slices.Compact(files))))
 	}
 	return nil

@@ -52,8 +52,8 @@ func (l Lacked) notes() model.Notes {
 		return nil
 	}
 	slices.Sort(fields)
-	return model.Notes{model.CodeColumnsDiffer.Notef("input files lack %s, which the stated type permits: the rows "+
-		"that they replace lose these values", model.NameSome(fields))}
+	return model.Notes{model.CodeColumnsDiffer.Notef("input files lack %s, which --type, --schema or "+
+		"--delete-where permits: the rows that they replace lose these values", model.NameSome(fields))}
 }
 
 // checkBatch refuses an input file of an upsert that lacks a column of the dataset, because its rows would erase the
@@ -103,11 +103,6 @@ func neededColumns(job *compiled.Job, sc *schemas.Schema) []string {
 	d := sc.Dataset
 	computed := slices.Concat(model.DirectoryColumns(sc.Derived), model.DirectoryColumns(sc.TimeParts),
 		[]string{model.RescuedColumn})
-	for _, name := range job.MarkColumns() { // a first load has no marks
-		if n := d.Column(name); n != nil && !slices.Contains(job.UniqueBy, n.Name()) {
-			computed = append(computed, n.Name())
-		}
-	}
 	inDirectories := slices.DeleteFunc(d.DirectoryNames(), func(name string) bool {
 		return d.Column(name) != nil || !slices.Contains(job.PartitionBy, name)
 	})
@@ -123,6 +118,11 @@ func permittedColumns(job *compiled.Job, sc *schemas.Schema, stated []string) []
 	names := model.TypedColumns(slices.DeleteFunc(job.GivenTypes(), func(option string) bool {
 		return slices.Contains(sc.Dataset.Description.Forms.Types, option) && !slices.Contains(stated, option)
 	}))
+	for _, name := range job.MarkColumns() { // a first load has no marks
+		if n := sc.Dataset.Column(name); n != nil && !slices.Contains(job.UniqueBy, n.Name()) {
+			names = append(names, n.Name())
+		}
+	}
 	if !isJSON(sc.Input) {
 		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(job.UniqueBy, name) })
 	}
