@@ -1,6 +1,7 @@
 package charset
 
 import (
+	"cmp"
 	"io"
 	"strings"
 	"testing"
@@ -82,10 +83,8 @@ func TestTextsAreDecoded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		written := c.name
-		if written == "cp1250" {
-			written = "windows-1250"
-		}
+		webNames := map[string]string{"cp1250": "windows-1250", "latin-1": "latin1"}
+		written := cmp.Or(webNames[c.name], c.name)
 		b := encode(t, written, texts[c.text])
 		if got := string(set.Decode(b)); got != texts[c.text] {
 			t.Errorf("%s in %s became %q", c.text, c.name, got)
