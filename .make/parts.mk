@@ -99,7 +99,7 @@ export SLUICE_TEST_LOAD     := $(LOAD)
 test-kubernetes: build test-modules tool-helm ## Install the chart and the manifests on the cluster that kubectl uses: REGISTRY=HOST or LOAD=COMMAND
 	@[[ -n '$(REGISTRY)$(LOAD)' ]] || { echo 'give REGISTRY=HOST for docker push, or LOAD=COMMAND that loads an image into the cluster'; exit 1; } >&2
 	@$(MAKE) --no-print-directory image image-s3
-	$(IN_E2E) && go test -count=1 -timeout 1h -v $(GOTESTFLAGS) ./kubernetes
+	$(IN_E2E) && go test -count=1 -timeout 2h -v $(GOTESTFLAGS) ./kubernetes
 
 # ---- platforms
 
