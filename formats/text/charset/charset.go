@@ -10,6 +10,10 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/japanese"
+	"golang.org/x/text/encoding/korean"
+	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/traditionalchinese"
 )
 
 // UTF8 is the name of the encoding that needs no decoding.
@@ -41,6 +45,7 @@ var aliases = map[string]encoding.Encoding{
 	"cp858": charmap.CodePage858, "cp855": charmap.CodePage855, "cp865": charmap.CodePage865,
 	"macroman": charmap.Macintosh, "mac-roman": charmap.Macintosh, "mac_roman": charmap.Macintosh,
 	"latin-1": charmap.Windows1252, "latin_1": charmap.Windows1252, // as Python spells latin1
+	"cp932": japanese.ShiftJIS, "cp936": simplifiedchinese.GBK, "cp949": korean.EUCKR, "cp950": traditionalchinese.Big5,
 }
 
 // New returns the charset of a name: those of the web standards (windows-1252, latin1, shift_jis, gb18030, utf-16le),

@@ -129,3 +129,21 @@ func TestASCIIExaminesEveryByte(t *testing.T) {
 		text[i] = 0x7f
 	}
 }
+
+// The bytes are those of Python's codecs. Each text has a letter that Windows has added to the national standard.
+func TestAsianCodePagesOfWindows(t *testing.T) {
+	for _, c := range []struct{ name, encoded, want string }{
+		{"cp932", "\x93\x8c\x8b\x9e\x87\x40", "東京①"},
+		{"cp936", "\xb1\xb1\xbe\xa9\x81\x40", "北京丂"},
+		{"cp949", "\xbc\xad\xbf\xef\x8c\x63", "서울똠"},
+		{"cp950", "\xa5\x78\xa5\x5f\xa3\xe1", "台北€"},
+	} {
+		set, err := New(c.name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := string(set.Decode([]byte(c.encoded))); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
