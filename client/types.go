@@ -1804,6 +1804,7 @@ type RowChanges = model.RowChanges
 //		Ended      time.Time
 //		FilesIn    int64
 //		Rows       int64
+//		Deleted    int64 // stored rows, by JobSpec.DeleteWhere
 //		FilesOut   int64
 //		Nothing    string // the reason if it had nothing to do
 //		Failure    string

@@ -136,6 +136,7 @@ type ScheduleRun struct {
 	Ended      time.Time `json:"ended"`
 	FilesIn    int64     `json:"files_in"`
 	Rows       int64     `json:"rows"`
+	Deleted    int64     `json:"deleted,omitempty"` // stored rows, by JobSpec.DeleteWhere
 	FilesOut   int64     `json:"files_out"`
 	Nothing    string    `json:"nothing_to_do,omitempty"` // the reason if it had nothing to do
 	Failure    string    `json:"failure,omitempty"`
@@ -154,6 +155,7 @@ func (r *Receipt) Run() ScheduleRun {
 		run.FilesIn -= c.RewrittenFiles
 		run.FilesOut -= c.RewrittenFiles
 		run.Rows -= c.RewrittenRows
+		run.Deleted = c.Deleted
 	}
 	if r.Nothing != "" {
 		run.Job = ""

@@ -37,6 +37,9 @@ func aboutRun(r model.ScheduleRun) string {
 	if r.Compaction {
 		return cmp.Or(r.Failure, r.Nothing, "compaction")
 	}
+	if r.Deleted > 0 {
+		return "new files, which deleted " + units.Counted(r.Deleted, "row")
+	}
 	return cmp.Or(r.Failure, r.Nothing, "new files")
 }
 

@@ -61,3 +61,11 @@ func TestPlansOfJobsThatChangeRows(t *testing.T) {
 		return err
 	})
 }
+
+func TestARunOfAFeedShowsItsDeletes(t *testing.T) {
+	receipt := model.Receipt{State: model.JobSucceeded, FilesIn: 2, FilesOut: 2, RowsOut: 11,
+		Changes: &model.RowChanges{Inserted: 1, Deleted: 3, Removed: 3, RewrittenFiles: 1, RewrittenRows: 10}}
+	if got, want := runResult(receipt.Run()), "read 1 new file, deleted 3 rows and added 1 row as 1 file"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -49,8 +49,11 @@ func runResult(r model.ScheduleRun) string {
 	case r.Compaction:
 		return fmt.Sprintf("compacted %s into %s", counted(r.FilesIn, "file"), Count(r.FilesOut))
 	}
-	return fmt.Sprintf("read %s and added %s as %s", counted(r.FilesIn, "new file"), counted(r.Rows, "row"),
-		counted(r.FilesOut, "file"))
+	read := "read " + counted(r.FilesIn, "new file")
+	if r.Deleted > 0 {
+		read += ", deleted " + counted(r.Deleted, "row")
+	}
+	return fmt.Sprintf("%s and added %s as %s", read, counted(r.Rows, "row"), counted(r.FilesOut, "file"))
 }
 
 // Schedules prints a table of schedules.

@@ -2175,6 +2175,8 @@ type ScheduleRun struct {
 	Failure string `protobuf:"bytes,10,opt,name=failure" json:"failure,omitempty"`
 	// The first notes of its receipt.
 	Notes []string `protobuf:"bytes,11,rep,name=notes" json:"notes,omitempty"`
+	// Stored rows that delete_where has deleted.
+	Deleted int64 `protobuf:"varint,12,opt,name=deleted" json:"deleted,omitempty"`
 	// The same notes with their codes.
 	NoteDetails   []*Note `protobuf:"bytes,330,rep,name=note_details,json=noteDetails" json:"note_details,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2286,6 +2288,13 @@ func (x *ScheduleRun) GetNotes() []string {
 		return x.Notes
 	}
 	return nil
+}
+
+func (x *ScheduleRun) GetDeleted() int64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
 }
 
 func (x *ScheduleRun) GetNoteDetails() []*Note {
@@ -3704,7 +3713,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x05files\x18\x05 \x01(\x03R\x05files\x12\x12\n" +
 	"\x04rows\x18\x06 \x01(\x03R\x04rows\x120\n" +
 	"\x04runs\x18\a \x03(\v2\x1c.sluice.model.v1.ScheduleRunR\x04runs\x120\n" +
-	"\x04idle\x18\b \x01(\v2\x1c.sluice.model.v1.ScheduleRunR\x04idle\"\x8a\x03\n" +
+	"\x04idle\x18\b \x01(\v2\x1c.sluice.model.v1.ScheduleRunR\x04idle\"\xa4\x03\n" +
 	"\vScheduleRun\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1e\n" +
 	"\n" +
@@ -3719,7 +3728,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\anothing\x18\t \x01(\tR\anothing\x12\x18\n" +
 	"\afailure\x18\n" +
 	" \x01(\tR\afailure\x12\x14\n" +
-	"\x05notes\x18\v \x03(\tR\x05notes\x129\n" +
+	"\x05notes\x18\v \x03(\tR\x05notes\x12\x18\n" +
+	"\adeleted\x18\f \x01(\x03R\adeleted\x129\n" +
 	"\fnote_details\x18\xca\x02 \x03(\v2\x15.sluice.model.v1.NoteR\vnoteDetails\"d\n" +
 	"\x04Note\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x1a\n" +
