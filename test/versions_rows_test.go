@@ -75,3 +75,20 @@ func TestAFeedWithTheLastRelease(t *testing.T) {
 	mustSluice(t, append(job, startVersions(t, program, old))...)
 	compareRows(t, "the output", filesOf(t, dir+"/out"), duckRows(t, "FROM (VALUES (2, 'I'), (3, 'I'))"))
 }
+
+// TestTextDatesWithTheLastRelease requires a refusal, because its executors cannot compare text with the current date.
+func TestTextDatesWithTheLastRelease(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeParquet(t, dir+"/in/a.parquet", "SELECT age, (current_date - age)::VARCHAR AS dt FROM unnest([0, 1, 40, 41]) t(age)")
+	mustSluice(t, "repartition", dir+"/in", "--out", dir+"/table", "--format", "delta", "--partition-by", "dt")
+	job := []string{"repartition", dir + "/table", "--where", "dt < current_date - 30 OR age = 1", "--out", dir + "/out",
+		"--coordinator"}
+	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
+	if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "partitions of text") {
+		t.Fatalf("want a refusal that names the partitions\n%s", r)
+	}
+	mustSluice(t, append(job, startVersions(t, program, program))...)
+	got := duckRows(t, "SELECT age FROM '"+dir+"/out/**/*.parquet' ORDER BY age")
+	compareRows(t, "the output", got, duckRows(t, "FROM (VALUES (1), (40), (41))"))
+}

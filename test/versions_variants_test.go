@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,4 +23,22 @@ func TestReleasedExecutorsUnshredNoVariants(t *testing.T) {
 	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !strings.Contains(r.stderr, "unshredded") {
 		t.Fatalf("want a message that names variants and the executors with an older version\n%s", r)
 	}
+}
+
+// TestReleasedExecutorsMakeNoVariantsOfJSON requires a refusal that leaves the output as it was.
+func TestReleasedExecutorsMakeNoVariantsOfJSON(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/new.json", []byte(`{"id": 2, "v": {"n": 2}}`+"\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	writeParquet(t, dir+"/out/a.parquet", "SELECT 1::BIGINT AS id, {n: 1}::VARIANT AS v")
+	job := []string{"repartition", dir + "/new.json", "--out", dir + "/out", "--mode", "append", "--coordinator"}
+	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
+	if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "column of variants") {
+		t.Fatalf("want a refusal that names the variants\n%s", r)
+	}
+	mustSluice(t, append(job, startVersions(t, program, program))...)
+	got := duckRows(t, "SELECT id, v.n::INT FROM '"+dir+"/out/*.parquet' ORDER BY id")
+	compareRows(t, "the output", got, duckRows(t, "FROM (VALUES (1, 1), (2, 2))"))
 }

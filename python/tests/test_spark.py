@@ -371,6 +371,20 @@ def test_variants_with_other_keys_in_each_file(spark: SparkSession, tmp_path: Pa
     assert values(merged) == values(source)
 
 
+def test_json_becomes_the_variant_that_spark_parses(spark: SparkSession, tmp_path: Path) -> None:
+    many_keys = "{" + ",".join(f'"key{i}":{i**4}' for i in range(400)) + "}"
+    documents = ['{"a":1,"Z":[1.5,null],"l":{"é":true}}', '"7"', "7", "[[],{}]", f'"{"é" * 70}"', many_keys]
+    out, new = tmp_path / "out", tmp_path / "new.json"
+    spark.sql("SELECT -1L AS id, parse_json('{}') AS v").write.parquet(str(out))
+    new.write_text("".join(f'{{"id":{i},"v":{text}}}\n' for i, text in enumerate(documents)), encoding="utf-8")
+    sluice.repartition(new, out, mode="append")
+
+    keys = [f"try_variant_get(v, '$.{key}', 'string')" for key in ("a", "Z[0]", "l.é", "key399")]
+    parsed = spark.createDataFrame(list(enumerate(["{}", *documents], -1)), "id long, text string")
+    want = parsed.selectExpr("id", "parse_json(text) AS v").selectExpr("id", "to_json(v)", *keys)
+    assert rows_of(spark.read.parquet(str(out)).selectExpr("id", "to_json(v)", *keys)) == rows_of(want)
+
+
 def test_a_damaged_variant_is_repaired(spark: SparkSession, tmp_path: Path) -> None:
     shutil.copy(Path(__file__).parents[2] / "formats/variant/testdata/damaged-b5b0e890.parquet", tmp_path)
     with pytest.raises(Exception, match="MALFORMED_VARIANT"):
