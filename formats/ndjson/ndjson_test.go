@@ -102,7 +102,7 @@ func TestErrorsNameThePlace(t *testing.T) {
 		want       string
 	}{
 		{"value", "{}\n{\"a\":\"x\"}", Options{}, "a int",
-			`x.ndjson: line 2, column "a": "x" is not a number: it is a int; correct the record, or give the column another type with --schema, or use --on-bad-record rescue`},
+			`x.ndjson: line 2, column "a": "x" is not a number: the column has the type int; correct the record, or give the column another type with --schema, or use --on-bad-record rescue`},
 		{"nested", `{"a":{"b":[1,{"c":2}]}}`, Options{}, "a struct<b:array<int>>",
 			`column "a.b[1]": "{\"c\":2}" is not a int`},
 		{"in a map", `{"a":{"k\n":"x"}}`, Options{}, "a map<string,int>", `column "a[\"k\\n\"]": "x" is not a number`},
@@ -182,7 +182,7 @@ func TestBadRecordsAreSkippedOrMadeNullAndCounted(t *testing.T) {
 				t.Fatalf("%s: %v, got\n%s\nwant\n%s", c.policy, err, strings.Join(rows, "\n"), strings.Join(c.want, "\n"))
 			}
 			if len(counts.First) != 5 ||
-				counts.First[0].Error() != `x.ndjson: line 2, column "a": "x" is not a number: it is a int` {
+				counts.First[0].Error() != `x.ndjson: line 2, column "a": "x" is not a number: the column has the type int` {
 				t.Errorf("%s: the first bad records are %v", c.policy, counts.First)
 			}
 			counts.First = nil

@@ -245,7 +245,7 @@ func (p *parser) value(n *node) error {
 // add appends the text of a value.
 func (p *parser) add(n *node, s []byte) error {
 	if err := n.append(s); err != nil {
-		return p.reject(n, s, &record.BadRecord{Problem: fmt.Sprintf("%s: it is a %s", err, n.describe()),
+		return p.reject(n, s, &record.BadRecord{Problem: fmt.Sprintf("%s: the column has the type %s", err, n.describe()),
 			Code: textvalue.NeedsType(err)})
 	}
 	return nil
@@ -255,7 +255,8 @@ func (p *parser) add(n *node, s []byte) error {
 func (p *parser) addString(n *node, s []byte) error {
 	if n.refusesStrings {
 		if _, err := textvalue.ParseFloat64(s); err == nil && textvalue.Classify(s, nil) != textvalue.FormNaN {
-			return p.reject(n, s, &record.BadRecord{Problem: "is a string and no number: it is a " + n.describe(), Code: true})
+			return p.reject(n, s, &record.BadRecord{Code: true,
+				Problem: "is a string, not a number: the column has the type " + n.describe()})
 		}
 	}
 	return p.add(n, s)
@@ -335,7 +336,7 @@ func (p *parser) mapping(n *node) error {
 			}
 			p.nulls++ // a pair without a key cannot be stored
 			return p.bad(&record.BadRecord{Column: pathOf(p.path),
-				Problem: fmt.Sprintf("belongs to a key that %s: it is a %s", err, key.describe())}, raw)
+				Problem: fmt.Sprintf("belongs to a key that %s: the keys have the type %s", err, key.describe())}, raw)
 		}
 		return p.value(value)
 	})
