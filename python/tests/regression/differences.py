@@ -11,7 +11,7 @@ PROSE = re.compile(r"json\..*\b(notes|note_details|warnings)$")
 # These fields must keep only their type: messages, and what depends on chance, the machine or the sizes of files.
 UNSTEADY = re.compile(
     r"json\..*\b(message|text|why|nothing_to_do|\w*(bytes|seconds|memory|scratch)\w*|size|file_sizes|hot_keys|store"
-    r"|snapshot_(before|after))$"
+    r"|snapshot_(before|after)|bad_records\.first\.\d+)$"
 )
 IDS_AND_TIMES = re.compile(
     r"\d{8}-\d{6}-[0-9a-f]{8}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?"
