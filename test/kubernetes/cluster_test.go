@@ -52,6 +52,22 @@ func (n *namespace) awaitPods(tag string, executors int) {
 	n.checkNoRestarts()
 }
 
+// deletePods deletes the pods of both components, and waits until they are gone. kubectl itself can wait forever if a
+// StatefulSet has already created a pod with the same name.
+func (n *namespace) deletePods() {
+	n.t.Helper()
+	const ours = "app.kubernetes.io/name=sluice"
+	uids := func() []string {
+		return strings.Fields(n.kubectl("", "get", "pods", "-l", ours, "-o", "jsonpath={.items[*].metadata.uid}"))
+	}
+	old := uids()
+	n.kubectl("", "delete", "pod", "-l", ours, "--wait=false")
+	n.await("the end of the pods", func() (bool, string) {
+		left := slices.DeleteFunc(uids(), func(uid string) bool { return !slices.Contains(old, uid) })
+		return len(left) == 0, fmt.Sprint(left)
+	})
+}
+
 func (n *namespace) checkNoRestarts() {
 	n.t.Helper()
 	for _, pod := range list(n.get("pods", "-l", "app.kubernetes.io/name=sluice"), "items") {
@@ -189,7 +205,7 @@ func TestPlainManifestsThenTLS(t *testing.T) {
 	j := n.submit()
 	j.awaitMapOutputs()
 	n.mustHelm("upgrade", "sluice", small+monitored+certificates)
-	n.kubectl("", "delete", "pod", "-l", "app.kubernetes.io/name=sluice")
+	n.deletePods()
 	n.tls = withCA
 	n.awaitPods(n.images.current, 1)
 	j.finish()

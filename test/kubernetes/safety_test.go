@@ -129,7 +129,7 @@ func TestAnUpgradeKeepsTLS(t *testing.T) {
 	}
 
 	n.mustHelm("upgrade", "sluice", values, "--set=tls.allowRemoval=true")
-	n.kubectl("", "delete", "pod", "-l", "app.kubernetes.io/name=sluice")
+	n.deletePods()
 	n.awaitCluster(n.images.current)
 }
 
