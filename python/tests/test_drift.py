@@ -123,7 +123,7 @@ def test_widen_refuses_values_that_would_change(out: Path) -> None:
         with pytest.raises(sluice.SluiceError, match=wrong):
             sluice.write_dataset(table(value), out, mode="append", widen=True)
         assert read(out) == (pa.int64(), [1, 2**53 + 1])
-    with pytest.raises(sluice.InvalidJobError, match="widen: it is for mode append"):
+    with pytest.raises(sluice.InvalidJobError, match="widen: this option needs mode append"):
         sluice.write_dataset(table(1), out, mode="overwrite", widen=True)
 
 

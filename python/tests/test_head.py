@@ -69,6 +69,6 @@ def test_large_csv_with_line_breaks_is_read_in_order(tmp_path):
 
 def test_only_a_close_argument_is_suggested(tmp_path, out):
     with pytest.raises(TypeError, match="the arguments are"):
-        sluice.repartition(tmp_path, out, limit=5)
+        sluice.repartition(tmp_path, out, quota=5)
     with pytest.raises(TypeError, match="did you mean 'limit'"):
         sluice.read(tmp_path, n_rows=5)

@@ -120,11 +120,13 @@ def test_a_frame_without_rows_keeps_its_schema(spark: SparkSession, out: Path) -
     assert stored.count() == 0
 
     frame.write.format("sluice").option("partitionBy", "id").mode("overwrite").save(str(out))
-    assert spark.read.parquet(str(out)).dtypes == frame.dtypes
+    partitioned = frame.select("at", "tags", "id").dtypes  # Spark puts the columns of directories last
+    assert spark.read.parquet(str(out)).dtypes == partitioned
     spark.createDataFrame([(1, None, [])], frame.schema).write.format("sluice").option("partitionBy", "id").mode(
         "append"
     ).save(str(out))
     assert spark.read.parquet(str(out)).count() == 1
+    assert spark.read.parquet(str(out)).dtypes == partitioned
 
 
 def test_types(spark: SparkSession, out: Path) -> None:
