@@ -11,8 +11,10 @@ PROSE = re.compile(r"json\..*\b(notes|note_details|warnings)$")
 # These fields must keep only their type: messages, and what depends on chance, the machine or the sizes of files.
 UNSTEADY = re.compile(
     r"json\..*\b(message|text|why|nothing_to_do|\w*(bytes|seconds|memory|scratch)\w*|size|file_sizes|hot_keys|store"
-    r"|snapshot_(before|after)|bad_records\.first\.\d+)$"
+    r"|snapshot_(before|after))$"
 )
+# These messages must keep their file, line, column and value. The explanation that follows may be reworded.
+BAD_RECORD = re.compile(r"json\..*\bbad_records\.first\.\d+$")
 IDS_AND_TIMES = re.compile(
     r"\d{8}-\d{6}-[0-9a-f]{8}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?"
 )
@@ -39,4 +41,6 @@ def kind_of(value: Any) -> type:
 
 
 def comparable(value: Any, path: str) -> Any:
+    if isinstance(value, str) and BAD_RECORD.match(path):
+        value = value.partition('" is ')[0]
     return IDS_AND_TIMES.sub("#", value) if isinstance(value, str) and path.startswith("json.") else value
