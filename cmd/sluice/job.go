@@ -157,6 +157,7 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	}
 	markDelta(c.Context(), &out.JobSpec)
 	out.name = out.Name
+	out.JobSpec.Wait = string(out.Wait)
 	out.Normalize()
 	if err := checkTables(&out.JobSpec); err != nil { // further errors would only follow from this one
 		return job{}, usageError{j.named(c.Flags(), err)}

@@ -229,7 +229,6 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 	if err != nil {
 		return st, nil, err
 	}
-	j.JobSpec.Wait = string(j.Wait)
 	watch := a.update(p)
 	if arrives {
 		st, err = a.runArriving(ctx, o, j, from, p, watch)
@@ -264,7 +263,6 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				update(s)
 			}
 			spec.Name = j.name
-			spec.Wait = string(j.Wait)
 			one := func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
 				id, err := a.startToWait(ctx, c, spec, nil)
 				if err != nil {

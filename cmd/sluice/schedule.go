@@ -85,7 +85,6 @@ func (a *app) scheduleHere(ctx context.Context, j job, from arrival, progress st
 // scheduleThere submits a schedule with --every to a cluster, and prints its runs. A signal cancels it.
 func (a *app) scheduleThere(ctx context.Context, c *client.Cluster, j job) error {
 	j.Name = j.name
-	j.JobSpec.Wait = string(j.Wait)
 	id, err := a.start(ctx, c, j.JobSpec, nil)
 	if err != nil {
 		return err

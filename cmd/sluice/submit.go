@@ -60,7 +60,6 @@ Manual: docs/operate/clusters.md`,
 				return a.dryRun(c.Context(), cl, job, arrival{})
 			}
 			job.Name = job.name
-			job.JobSpec.Wait = string(job.Wait)
 			if !wait && !watch {
 				if givenByUser(c.Flags().Lookup("receipt")) {
 					return usagef("--receipt: the receipt exists only after the end of the job: add --wait")
