@@ -55,7 +55,8 @@ func TestKilledAtEveryChange(t *testing.T) {
 }
 
 // TestKilledWhileNamesAreReplaced does the same for an overwrite with {value}, whose new files have the names of old
-// ones. A directory that stays prevents the exchange of the output.
+// ones. A directory that stays prevents the exchange of the output. Before the cleanup, another job reads the old or
+// the new rows, or names the command after which it does.
 //
 //sluice:part faults
 func TestKilledWhileNamesAreReplaced(t *testing.T) {
@@ -65,7 +66,7 @@ func TestKilledWhileNamesAreReplaced(t *testing.T) {
 		stride = 1
 	}
 	old, in := smallData(t, 0, 30), smallData(t, 1000, 60)
-	before, after := idsIn(t, old), idsIn(t, in)
+	before, after, advised := idsIn(t, old), idsIn(t, in), 0
 	for _, other := range []string{"notes.txt", "more/notes.txt"} {
 		for at, killed := 0, true; killed; at += stride {
 			j := newJob(t)
@@ -81,6 +82,19 @@ func TestKilledWhileNamesAreReplaced(t *testing.T) {
 			if killed = err != nil; killed && !strings.Contains(err.Error(), "killed") {
 				t.Fatalf("killed at %d: %v\n%s", at, err, text)
 			}
+			copied := t.TempDir()
+			read := []string{"convert", filepath.Join(j.out, "*.parquet"), filepath.Join(copied, "all.parquet")}
+			if r := sluice(t, read...); r.code != 0 {
+				if !strings.Contains(r.stderr, "`sluice gc "+j.out+"`") {
+					t.Fatalf("with %s, killed at %d: a reader ends with %+v", other, at, r)
+				}
+				advised++
+				mustSluice(t, "gc", j.out)
+				mustSluice(t, read...)
+			}
+			if got := idsIn(t, copied); got != after && (!killed || got != before) {
+				t.Errorf("with %s, killed at %d: a reader gets %s, want %s or %s", other, at, got, before, after)
+			}
 			sluice(t, "gc", filepath.Dir(j.out), "--older-than", "0").mustExit(t, 0)
 			if got := idsIn(t, j.out); got != after && (!killed || got != before) {
 				t.Errorf("with %s, killed at %d: the output holds %s, want %s or %s", other, at, got, before, after)
@@ -89,6 +103,9 @@ func TestKilledWhileNamesAreReplaced(t *testing.T) {
 				t.Errorf("killed at %d: %v", at, err)
 			}
 		}
+	}
+	if advised == 0 {
+		t.Error("no job was killed between two of its renames")
 	}
 }
 

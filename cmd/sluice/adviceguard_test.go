@@ -28,7 +28,8 @@ var notAdvice = []string{
 	"write directories without --single-file", "convert writes all rows to one file",
 	// another command has the feature
 	"`sluice convert` writes all rows to a file", "use `sluice query` for that",
-	"or use `sluice query`", "`sluice query` selects the fields",
+	"or use `sluice query`", "`sluice query` reads the parts of lists",
+	"it is for a single file: use `sluice convert`", "by a condition, use `sluice delete --where`",
 	"`sluice query` can copy a column", "`sluice query` to compute other columns", "compute the column with `sluice query`",
 	"compute a column with `sluice query`", "`sluice query` computes other columns", "by a list with `sluice query`",
 	"filter by a list with `sluice query`", "(use `sluice query` for that)",
@@ -56,6 +57,7 @@ var followedElsewhere = map[string]string{
 	"`PROGRAM | sluice repartition - ...`":     "TestRowsFromStandardInput",
 	"run `sluice gc` on the table":             "TestKilledAtEveryChangeOfATable",
 	"`sluice gc` ends the job later":           "TestCommitOfAKilledJobArrivesLate",
+	"is replacing the files in":                "TestKilledWhileNamesAreReplaced",
 	"which an unfinished job has read":         "TestAnUnfinishedJobKeepsItsVersions",
 	"for example with sluice query":            "TestAzure",
 	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
