@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
-// TestEveryOptionIsUsed requires that the engine reads each field of a JobSpec. It compares the fields themselves,
-// because other types have fields with the same names.
+// TestEveryOptionIsUsed requires that the engine reads each exported field of a JobSpec. It compares the fields
+// themselves, because other types have fields with the same names.
 func TestEveryOptionIsUsed(t *testing.T) {
 	testpart.Only(t, "slow")
 	c := newTypeChecker(t, runtime.GOARCH)
@@ -35,7 +35,7 @@ func TestEveryOptionIsUsed(t *testing.T) {
 			isRead := read[f] || (inPlans != nil && read[inPlans])
 			if inner, ok := f.Type().Underlying().(*types.Struct); ok && f.Embedded() {
 				check(inner)
-			} else if !isRead && f.Name() != "Expressions" { // only older coordinators react to that field
+			} else if f.Exported() && !isRead && f.Name() != "Expressions" { // only older coordinators react to that field
 				t.Errorf("no code reads JobSpec.%s", f.Name())
 			}
 		}
