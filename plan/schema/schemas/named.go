@@ -195,7 +195,8 @@ func CheckGiven(job *compiled.Job, want *schema.Schema, in *footers.Input, k *fo
 			return fmt.Sprintf("type: %s: column %q is %s in %s", option, from.Path(), parquet.Describe(from.SchemaNode()),
 				where)
 		}
-		option, problem := given[at], "whose values cannot get that type: remove the option, or convert the file"
+		option := given[at]
+		problem := "whose values cannot get that type: remove the option, or convert the column with `sluice query`"
 		if other := otherKindOfTime(from, want.Column(leaf)); other != "" {
 			problem = "and local times and instants are not converted into each other: give the type " + other
 		}
