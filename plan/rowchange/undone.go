@@ -1,6 +1,7 @@
 package rowchange
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -19,25 +20,37 @@ const (
 )
 
 // compareFileTimes makes the search of an upsert count the rows that lose only because an older file has a later path.
-// The user has chosen the order of the inputs, so all files of a later input count as newer.
+// The user has chosen the order of the inputs, so all files of a later input count as newer. A first load
+// counts as the oldest file of its input, because a copy of the folder has lost the times.
 func (p *planner) compareFileTimes(search *losers.Search, input []model.SplitChunk) {
 	if p.job.Rule != compiled.NewestWins || len(p.job.NewestBy) > 0 {
 		return
 	}
 	search.CompareTimes(lists.Of(input, func(c model.SplitChunk) int64 {
+		if p.isFirstLoad(c.Path) {
+			c.ModTime = 0
+		}
 		return int64(p.survey.InputOf[c.Path])<<timeBits + time.Unix(0, c.ModTime).UnixMilli()
 	}), oneDelivery.Milliseconds())
+}
+
+func (p *planner) isFirstLoad(path string) bool {
+	_, found := slices.BinarySearch(p.survey.FirstLoads, path)
+	return found
 }
 
 func (p *planner) warnOfOlderWinners(input []model.SplitChunk, o losers.Overruled) {
 	if o.Rows == 0 {
 		return
 	}
+	winner := input[o.Winner].Path
+	if p.isFirstLoad(winner) {
+		winner += ", which looks like a first load because it lacks the columns of --delete-where,"
+	}
 	p.note(model.CodeOlderRowsWin.Warningf("without --newest-by, the file whose path sorts last wins, so older files "+
 		"override %s of newer files: name the column that orders the changes with --newest-by, or give the files as "+
 		"separate inputs, the oldest first; for example, %s wins against %s",
-		model.NumberOf(o.Rows, "row"), input[o.Winner].Path,
-		input[o.Loser].Path))
+		model.NumberOf(o.Rows, "row"), winner, input[o.Loser].Path))
 }
 
 // warnOfResent warns of the files of a landing zone that have known content, and whose rows get into the output.

@@ -42,6 +42,15 @@ func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, 
 	return d, err
 }
 
+// firstLoads returns Survey.FirstLoads. A JSON file never looks like one, since writers leave out fields that are null.
+func firstLoads(ctx context.Context, r *Request, s *Survey) ([]string, error) {
+	records := s.Schema.Input.Records
+	if s.Deletes == nil || len(s.Job.NewestBy) > 0 || (records != nil && records.Format == model.FormatNDJSON) {
+		return nil, nil
+	}
+	return unmarkedFiles(ctx, r, s)
+}
+
 // unmarkedFiles returns the sorted paths of the files that lack all columns of the condition for deletes.
 func unmarkedFiles(ctx context.Context, r *Request, s *Survey) ([]string, error) {
 	in := s.Schema.Input

@@ -107,6 +107,9 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if s.Deletes, err = deletesOf(ctx, r, s); err != nil {
 		return nil, err
 	}
+	if s.FirstLoads, err = firstLoads(ctx, r, s); err != nil {
+		return nil, err
+	}
 	lacked, err := checkBatch(ctx, r, s, v.Job.Types)
 	if err != nil || r.OneOfMany {
 		return s, err

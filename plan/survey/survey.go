@@ -104,6 +104,8 @@ type Survey struct {
 	Lacked Lacked
 	// Deletes is set for an upsert whose input can have deletes.
 	Deletes *model.FeedDeletes
+	// FirstLoads are the sorted paths of the files that look like the first load of a feed without versions.
+	FirstLoads []string
 	// FormsAgain is set for a job with --again. LaterFiles counts the files that such a job leaves to the next one.
 	FormsAgain *FormsAgain
 	LaterFiles int64
