@@ -10,7 +10,7 @@ endif
 .PHONY: gate release-check
 gate: tool-parts ## Run what CI runs: make test, the linters and end-to-end tests; needs Python and a C compiler
 	@$(BIN)/parts run gate
-release-check: tool-parts ## Run all other tests, for hours, or one PART=NAME of at most 25 minutes; PART=list names them
+release-check: tool-parts ## Run all other tests, for hours, or one PART=NAME, most within 25 minutes; PART=list names them
 	@$(BIN)/parts run $(PART)
 
 # Downloads run next to the compilation. A download that fails here is repeated by the step that needs it.
