@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
-// TestEveryOptionIsUsed requires that the engine reads each exported field of a JobSpec. It compares the fields
-// themselves, because other types have fields with the same names.
+// TestEveryOptionIsUsed requires that the engine reads each field of a JobSpec. It compares the fields themselves,
+// because other types have fields with the same names.
 func TestEveryOptionIsUsed(t *testing.T) {
 	testpart.Only(t, "slow")
 	c := newTypeChecker(t, runtime.GOARCH)
@@ -32,10 +32,12 @@ func TestEveryOptionIsUsed(t *testing.T) {
 	check = func(options *types.Struct) {
 		for f := range options.Fields() {
 			inPlans, _, _ := types.LookupFieldOrMethod(compiled, true, nil, f.Name())
+			// Only older coordinators react to Expressions, and only the validation needs isResult.
+			isExempt := f.Name() == "Expressions" || f.Name() == "isResult"
 			isRead := read[f] || (inPlans != nil && read[inPlans])
 			if inner, ok := f.Type().Underlying().(*types.Struct); ok && f.Embedded() {
 				check(inner)
-			} else if f.Exported() && !isRead && f.Name() != "Expressions" { // only older coordinators react to that field
+			} else if !isRead && !isExempt {
 				t.Errorf("no code reads JobSpec.%s", f.Name())
 			}
 		}
