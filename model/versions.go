@@ -25,7 +25,8 @@ const (
 	VersionRepairs      = 14 // the fifth release
 	VersionPageOrder    = 15 // the sixth release
 	VersionVariants     = 16 // the seventh release
-	VersionScale        = 17
+	VersionScale        = 17 // the eighth release
+	VersionOneRule      = 18
 )
 
 // addition lists what a version has added to jobs and plans.

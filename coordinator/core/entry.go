@@ -29,11 +29,12 @@ import (
 //	15 the options and features of 0.6.0
 //	16 the options and features of 0.7.0
 //	17 the options and features of 0.8.0; plans with PackedLists
+//	18 the options and plans of 0.9.0
 //
 // An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
 // members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
 // without the fields that it does not support. Package model lists the options and features of each version.
-const Version = model.VersionScale
+const Version = model.VersionOneRule
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {

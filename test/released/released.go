@@ -35,11 +35,14 @@ const Sixth = "b5b0e890"
 // Seventh is the commit of release 0.7.0, the first with SQL catalogs.
 const Seventh = "3e04a460"
 
+// Eighth is the commit of release 0.8.0, the last whose plans list features.
+const Eighth = "99e2f7df"
+
 // Last is the commit of the newest release.
-const Last = Seventh
+const Last = Eighth
 
 // All are the commits of all releases, oldest first.
-var All = []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
+var All = []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth}
 
 // Before returns the releases that are older than a release.
 func Before(commit string) []string { return slices.Clone(All[:slices.Index(All, commit)]) }
