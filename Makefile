@@ -38,23 +38,26 @@ help-all: ## List all targets by subject
 	  /^##@/ { printf "\n%s\n", substr($$0, 5) } \
 	  /^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-export CALLER_GOFLAGS := $(GOFLAGS)
-CALLER_CGO := $(CGO_ENABLED)
+# Compiler and linker collect no garbage below 1.5 GiB, which saves a third of their time. What they write is the same,
+# and so are the keys of Go's cache.
+FAST_TOOLS := '-toolexec=env GOGC=off GOMEMLIMIT=1536MiB'
 
-# One set of flags for the binary, the gate, the linter and the tools, so that each package is compiled once.
+# The demo and make test keep the caller's own flags, so that they and a plain go test share what they compile.
+export CALLER_GOFLAGS := $(GOFLAGS)
+AS_CALLER := GOFLAGS="$(FAST_TOOLS) $$CALLER_GOFLAGS" CGO_ENABLED=$(CGO_ENABLED)
+
+# One set of flags for the static binary, the gate, the linter and the tools, so that each package is compiled once.
 # - The first tag leaves out the trace pages of gRPC (6 MB). With the next two, the standard library is the same with
 #   and without cgo. The last leaves 150 packages out of the tests' emulator of Google Cloud Storage.
 # - No paths of this machine, and no DWARF. The symbol table is kept (no -s): it has 7 MB, and profilers need it.
 # - The linter includes vet.
-# - Compiler and linker collect no garbage below 1.5 GiB, which saves a third of their time.
 TAGS := grpcnotrace,netgo,osusergo,disable_grpc_modules
 # On macOS only the system's library finds the hosts of a VPN and the users, and Go calls it without cgo.
 DARWIN_TAGS := grpcnotrace,disable_grpc_modules
 ifeq ($(shell uname -s),Darwin)
 TAGS := $(DARWIN_TAGS)
 endif
-export GOFLAGS := -tags=$(TAGS) -trimpath -buildvcs=false -vet=off \
-  -gcflags=all=-dwarf=false -ldflags=-w '-toolexec=env GOGC=off GOMEMLIMIT=1536MiB'
+export GOFLAGS := -tags=$(TAGS) -trimpath -buildvcs=false -vet=off -gcflags=all=-dwarf=false -ldflags=-w $(FAST_TOOLS)
 export CGO_ENABLED := 0
 
 GOBUILD = go build -ldflags '-w \
@@ -91,7 +94,9 @@ export DEMO_ROWS  ?= 2000000
 export DEMO_FILES ?= 200
 
 .PHONY: demo
-demo: build ## Generate event data, run the event job in one process, print the receipt
+demo: modules ## Generate event data, run the event job in one process, print the receipt
+	@echo 'building bin/sluice $(VERSION) (some minutes the first time)'
+	@$(AS_CALLER) $(GOBUILD) -o $(BIN)/sluice ./cmd/sluice
 	@stamp=demo/.landing-$(DEMO_ROWS)x$(DEMO_FILES); \
 	  if [[ -e $$stamp && -d demo/landing ]]; then echo 'demo/landing is there already (make clean removes it)'; \
 	  else rm -rf demo && bin/sluice gen events --out demo/landing --rows $(DEMO_ROWS) --files $(DEMO_FILES) && touch $$stamp; fi

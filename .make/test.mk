@@ -29,11 +29,10 @@ SLUICE   = $(BIN)/sluice
 IN_E2E   = cd test && export MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(SLUICE) PATH="$$PATH:$(BIN)"
 E2E_FLAGS = -parallel 4
 
-# With the caller's own flags, so that make test and go test share what they compile. In the gate these are the flags of
-# the build.
+# In the gate, the caller's flags are those of the static binary.
 .PHONY: test
 test: check-go $(REPORTER) ## Run the quick tests, which need only Go; the same as go test ./...
-	@GOFLAGS="$$CALLER_GOFLAGS" CGO_ENABLED=$(CALLER_CGO) $(GOTEST) $(GOTESTFLAGS) $(or $(PACKAGES),./...)
+	@$(AS_CALLER) $(GOTEST) $(GOTESTFLAGS) $(or $(PACKAGES),./...)
 
 .PHONY: tool-parts test-tools
 tool-parts: check-go
