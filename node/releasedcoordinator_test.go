@@ -49,8 +49,16 @@ func TestJournalOfTheSeventhReleaseContinues(t *testing.T) {
 		"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2, "cells": 3})
 }
 
-// continueJournal opens the journal of a release, whose jobs have written some rows, and runs another job.
-func continueJournal(t *testing.T, commit string, newest int, rows map[string]int64) {
+func TestJournalOfTheEighthReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
+	continueJournal(t, "99e2f7df", model.VersionScale, map[string]int64{
+		"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2, "cells": 3,
+		"bands": 2000, "packed": 6000}, `"band":`, `"outlines":`)
+}
+
+// continueJournal opens the journal of a release, whose jobs have written some rows, and runs another job. fields show
+// that the sample has the kinds of entries that the release has added.
+func continueJournal(t *testing.T, commit string, newest int, rows map[string]int64, fields ...string) {
 	expectNoRequests(t)
 	c := newCoordinators(t, 1)
 	c.dirs[0] = filepath.Join(untar(t, "testdata/released/coordinator-"+commit+".tar.gz"), "coordinator")
@@ -61,6 +69,11 @@ func continueJournal(t *testing.T, commit string, newest int, rows map[string]in
 	for version := model.VersionDescriptions; version <= newest; version++ {
 		if !bytes.Contains(log, fmt.Appendf(nil, `{"version":%d,"now":`, version)) {
 			t.Errorf("the sample has no entry of version %d", version)
+		}
+	}
+	for _, field := range fields {
+		if !bytes.Contains(log, []byte(field)) {
+			t.Errorf("the sample has no entry with %s", field)
 		}
 	}
 	c.start(0)

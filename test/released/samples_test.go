@@ -191,7 +191,7 @@ func TestWriteSampleOfKilledExpiries(t *testing.T) {
 	w.store(commandSamples, "expiries")
 }
 
-// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 16 of entries. Add a job for each new version.
+// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 17 of entries. Add a job for each new version.
 func TestWriteSampleOfAJournal(t *testing.T) {
 	w := newWorkshop(t)
 	w.serveGoogle()
@@ -202,11 +202,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 	address, data := loopback.Address(t), t.TempDir()
 	coordinator := w.start("coordinator", "--listen", address, "--data-dir", data)
 	w.await("", "health", address)
-	// The journal has the paths of map outputs, so their directory has a name that is not specific to a machine.
-	scratch, err := os.MkdirTemp("/tmp", "lake") //nolint:usetesting // t.TempDir depends on the machine
-	w.check(err)
-	t.Cleanup(func() { w.check(os.RemoveAll(scratch)) })
-	w.start("executor", "--coordinator", address, "--id", "executor-1", "--temp-dir", scratch, "--threads", "1",
+	w.start("executor", "--coordinator", address, "--id", "executor-1", "--temp-dir", w.neutralDir(), "--threads", "1",
 		"--memory-limit", "512MiB")
 	w.await(`"alive"`, "get", "executors", "--coordinator", address, "-o", "json")
 
@@ -219,6 +215,8 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 		"--name timeout s3://lake/monday.csv --out s3://lake/limited --no-shuffle --timeout 1h",
 		"--name unique s3://lake/landing --out s3://lake/unique --unique-by shop",
 		"--name cells s3://lake/landing --out s3://lake/cells --format csv --csv-out-delimiter ; --sort-within price",
+		"--name bands s3://lake/wide.csv --out s3://lake/banded --by k -n 4000 --select k",
+		"--name packed --out s3://lake/packed -n 1 " + w.filesWithLongPaths(),
 	} {
 		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
 	}
@@ -226,6 +224,25 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 	w.check(os.CopyFS(filepath.Join(w.dir, "coordinator"), os.DirFS(data)))
 	w.bucket = "" // the journal is opened without the data of its jobs
 	w.store(nodeSamples, "coordinator")
+}
+
+// neutralDir returns a directory whose name is not specific to a machine, for paths that a journal records.
+func (w *workshop) neutralDir() string {
+	dir, err := os.MkdirTemp("/tmp", "lake")
+	w.check(err)
+	w.t.Cleanup(func() { w.check(os.RemoveAll(dir)) })
+	return dir
+}
+
+// filesWithLongPaths returns a directory with 6,000 files of one row. Their list exceeds 16 MiB, so the plan is packed.
+func (w *workshop) filesWithLongPaths() string {
+	top := w.neutralDir()
+	dir := top + strings.Repeat("/"+strings.Repeat("d", 250), 14)
+	w.check(os.MkdirAll(dir, 0o777))
+	for i := range 6000 {
+		w.check(os.WriteFile(fmt.Sprintf("%s/%d.json", dir, i), []byte(`{"id":1}`+"\n"), 0o666))
+	}
+	return top
 }
 
 // serveGoogle starts an emulator of Google Cloud Storage with the bucket lake.
