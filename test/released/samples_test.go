@@ -215,7 +215,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 		"--name timeout s3://lake/monday.csv --out s3://lake/limited --no-shuffle --timeout 1h",
 		"--name unique s3://lake/landing --out s3://lake/unique --unique-by shop",
 		"--name cells s3://lake/landing --out s3://lake/cells --format csv --csv-out-delimiter ; --sort-within price",
-		"--name bands s3://lake/wide.csv --out s3://lake/banded --by k -n 4000 --select k",
+		"--name bands s3://lake/wide.csv --out s3://lake/banded --by k -n 4000",
 		"--name packed --out s3://lake/packed -n 1 " + w.filesWithLongPaths(),
 	} {
 		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
