@@ -2235,7 +2235,7 @@ type Directory = layout.Directory
 // Explanation describes what a job would do, before it runs.
 //
 //	type Explanation struct {
-//		// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
+//		// Nothing is the reason if the job has no file to read. The figures are not set then.
 //		Nothing string
 //		// Changes is that of Receipt. It is also set with Nothing.
 //		Changes *RowChanges
@@ -2268,6 +2268,10 @@ type Directory = layout.Directory
 //		Warnings     []Warning
 //		Notes        []string    // those of the receipt that are known so far
 //		NoteDetails  Notes // the same notes with their codes
+//
+//		// Compactions states what happens to each partition, if the job is a compaction that merges files. The figures above
+//		// are then the sums of all jobs that it needs.
+//		Compactions []Compaction
 //
 //		// Columns are the columns of input that is not Parquet, and SchemaFrom is the source of their types.
 //		Columns    []InputColumn

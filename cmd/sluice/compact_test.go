@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -113,5 +114,59 @@ func TestACompactionWarnsOnceInOneStream(t *testing.T) {
 	printed, err := os.ReadFile(log.Name())
 	if err != nil || code != 0 || strings.Count(string(printed), "warning: files with a date") != 1 {
 		t.Errorf("got the exit code %d and %v, want one warning in:\n%s", code, err, printed)
+	}
+}
+
+func TestThePlanOfACompactionAnnouncesWhatItsDryRunDoes(t *testing.T) {
+	testpart.Only(t, "slow")
+	load := func(flags ...string) {
+		writeFile(t, "rows.csv", "id,shop\n1,north\n2,south\n")
+		for range 3 {
+			must(t, append([]string{"repartition", "rows.csv", "--out", "t", "--mode", "append", "--partition-by", "shop"},
+				flags...)...)
+		}
+	}
+	threeSchemas := func() {
+		if err := os.Mkdir("t", 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 6 {
+			column := feedColumn{fmt.Sprint("c", i%3), int64Type, []cell{wholeCell(i)}}
+			writeParquet(t, fmt.Sprintf("t/%d.parquet", i), &feedFile{numRows: 1, columns: []feedColumn{column}})
+		}
+	}
+	for _, c := range []struct {
+		name, options string
+		create        func()
+	}{
+		{"directory", "", func() { load() }},
+		{"one partition", "where: shop = 'north'", func() { load() }},
+		{"clustered", "cluster_by: [id]", func() { load() }},
+		{"Delta", "", func() { load("--format", "delta") }},
+		{"several jobs", "", threeSchemas},
+	} {
+		t.Chdir(t.TempDir())
+		c.create()
+		job := writeFile(t, "job.yaml", "input: [t]\nout: t\nmode: compact\n"+c.options)
+		sameTable := func() {
+			dry, _, _ := strings.Cut(must(t, "run", "-f", job, "--dry-run"), "the table is in")
+			if text := must(t, "plan", "-f", job); !strings.Contains(text, dry) {
+				t.Errorf("%s: the plan\n%s\nlacks the text of the dry run\n%s", c.name, text, dry)
+			}
+		}
+		sameTable()
+		plans := []layout.Explanation{
+			decode[layout.Explanation](t, must(t, "plan", "-f", job, "-o", "json")),
+			decode[layout.Explanation](t, must(t, "plan", "-f", job, "-o", "json", "--exact")),
+		}
+		r := decode[model.Receipt](t, must(t, "run", "-f", job, "-o", "json"))
+		want := []int64{r.FilesIn, r.RowsIn, r.Partitions, r.FilesOut, r.FilesGone}
+		for _, e := range plans {
+			got := []int64{e.FilesIn.Value, e.RowsIn.Value, e.Partitions.Value, e.FilesOut.Value, e.Removed.Files.Value}
+			if !slices.Equal(got, want) || r.FilesOut == 0 {
+				t.Errorf("%s: the plan has the figures %v, and the receipt %v", c.name, got, want)
+			}
+		}
+		sameTable() // nothing is left to do
 	}
 }

@@ -77,7 +77,7 @@ type ExplainInput struct {
 
 // Explanation describes what a job would do, before it runs.
 type Explanation struct {
-	// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
+	// Nothing is the reason if the job has no file to read. The figures are not set then.
 	Nothing string `json:"nothing_to_do,omitempty"`
 	// Changes is that of model.Receipt. It is also set with Nothing.
 	Changes *model.RowChanges `json:"changes,omitempty"`
@@ -110,6 +110,10 @@ type Explanation struct {
 	Warnings     []Warning       `json:"warnings,omitempty"`
 	Notes        []string        `json:"notes,omitempty"`        // those of the receipt that are known so far
 	NoteDetails  model.Notes     `json:"note_details,omitempty"` // the same notes with their codes
+
+	// Compactions states what happens to each partition, if the job is a compaction that merges files. The figures above
+	// are then the sums of all jobs that it needs.
+	Compactions []Compaction `json:"compactions,omitempty"`
 
 	// Columns are the columns of input that is not Parquet, and SchemaFrom is the source of their types.
 	Columns    []InputColumn `json:"columns,omitempty"`

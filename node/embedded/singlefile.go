@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/node/series"
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/storage"
@@ -232,6 +233,9 @@ const OneFile = "one file"
 
 // Explain returns the plan of what Run does with a job without queries.
 func Explain(ctx context.Context, d work.DryRun, spec model.JobSpec) (e layout.Explanation, err error) {
+	if spec.Mode == model.ModeCompact && !spec.ChangesRows() {
+		return series.Explain(ctx, d, spec)
+	}
 	if !spec.SingleFile {
 		return d.Explain(ctx, spec)
 	}

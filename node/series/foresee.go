@@ -11,11 +11,19 @@ import (
 
 // Foresee is the dry run of Run for a compaction that merges files. It plans one job after the other, and returns their
 // sums for each partition, or the error with which one of them would be refused.
-func Foresee(ctx context.Context, d work.DryRun, spec model.JobSpec) (sum *compact.Selection, err error) {
+func Foresee(ctx context.Context, d work.DryRun, spec model.JobSpec) (*compact.Selection, error) {
+	return foresee(spec, func(spec model.JobSpec, merged compact.Merged) (*compact.Selection, error) {
+		return d.Compaction(ctx, spec, merged)
+	})
+}
+
+// foresee calls planJob for each job of a compaction, with the files that the earlier ones would have merged.
+func foresee(spec model.JobSpec,
+	planJob func(model.JobSpec, compact.Merged) (*compact.Selection, error)) (sum *compact.Selection, err error) {
 	merged := compact.Merged{}
 	Repeat(func() (left int64) {
 		var next *compact.Selection
-		if next, err = d.Compaction(ctx, spec, merged); err != nil {
+		if next, err = planJob(spec, merged); err != nil {
 			return 0
 		}
 		if sum == nil {

@@ -71,12 +71,31 @@ func (d DryRun) Queries(ctx context.Context, spec model.JobSpec) (q layout.Queri
 // If merged is nil, the job runs afterwards, and its plan continues with the result. Otherwise the other steps run here
 // as if the files in merged were gone, the result has the notes of the job, and merged gets the job's files.
 func (d DryRun) Compaction(ctx context.Context, spec model.JobSpec,
-	merged compact.Merged) (c *compact.Selection, err error) {
+	merged compact.Merged) (*compact.Selection, error) {
+	c, _, err := d.compaction(ctx, spec, merged, func(*plan.Plan) error { return nil })
+	return c, err
+}
+
+// ExplainCompaction is Compaction for a job that does not run, and also returns the figures of its tasks.
+func (d DryRun) ExplainCompaction(ctx context.Context, spec model.JobSpec,
+	merged compact.Merged) (*compact.Selection, layout.Explanation, error) {
+	var e layout.Explanation
+	c, use, err := d.compaction(ctx, spec, merged, func(p *plan.Plan) (err error) {
+		e, err = p.Explain(ctx, cmp.Or(d.ClusterThreads, d.Threads), d.Exact)
+		return err
+	})
+	e.Store = use
+	return c, e, err
+}
+
+// compaction calls planned with the plan of a job that does not run, while its stores are open.
+func (d DryRun) compaction(ctx context.Context, spec model.JobSpec, merged compact.Merged,
+	planned func(*plan.Plan) error) (c *compact.Selection, use model.StoreUse, err error) {
 	job, err := compiled.From(spec)
 	if err != nil {
-		return nil, err
+		return nil, use, err
 	}
-	_, err = withStores(d.Site, d.Memory, func(s plan.Site) (err error) {
+	use, err = withStores(d.Site, d.Memory, func(s plan.Site) (err error) {
 		fsys := s.Files(ctx).WithCache(s.Cache)
 		defer func() { err = errors.Join(err, fsys.Close()) }()
 		if c, err = compact.SelectAfter(ctx, fsys, job, merged); err != nil {
@@ -84,10 +103,16 @@ func (d DryRun) Compaction(ctx context.Context, spec model.JobSpec,
 		}
 		if merged == nil {
 			c.Store, c.Cache = s.Stores.Counts().Use(), s.Cache
-		} else if err = c.Foresee(ctx, &job, merged); err == nil {
-			_, err = d.prepare(ctx, s, spec, c)
+			return nil
 		}
-		return err
+		if err := c.Foresee(ctx, &job, merged); err != nil {
+			return err
+		}
+		p, err := d.prepare(ctx, s, spec, c)
+		if err != nil {
+			return err
+		}
+		return planned(p)
 	})
-	return c, err
+	return c, use, err
 }

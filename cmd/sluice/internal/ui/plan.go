@@ -34,6 +34,10 @@ func Plan(w io.Writer, e layout.Explanation, m model.Mode) error {
 	if e.Nothing == "" {
 		p.details(e)
 	}
+	if len(e.Compactions) > 0 {
+		p.line("")
+		p.compactions(e.Compactions, "-o json")
+	}
 	p.notes(e.NoteDetails)
 	for _, warning := range e.Warnings {
 		p.notes(model.Notes{warning.Code.Warning(warning.Text)})

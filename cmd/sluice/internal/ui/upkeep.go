@@ -17,6 +17,13 @@ const maxPartitionLines = 20
 // Compactions prints what a compaction does with the partitions, and the reasons. Of many partitions it lists those
 // with the most rewritten files, and has one line for the other ones that change, and one for those that do not.
 func Compactions(w io.Writer, parts []layout.Compaction) error {
+	p := &printer{w: w}
+	p.compactions(parts, "--dry-run -o json")
+	return p.err
+}
+
+// compactions names the flags with which the command lists all partitions, if it leaves some out.
+func (p *printer) compactions(parts []layout.Compaction, flags string) {
 	lines, total := parts, sumOf(parts)
 	if len(parts) > maxPartitionLines {
 		lines = summarized(parts)
@@ -32,10 +39,9 @@ func Compactions(w io.Writer, parts []layout.Compaction) error {
 		}
 		t.AppendRow([]any{c.Dir, Count(int64(c.Files)), Size(c.Bytes), what, c.Why})
 	}
-	p := &printer{w: w}
 	p.line("%s", t.Render())
 	if len(parts) > maxPartitionLines {
-		p.line("(--dry-run -o json lists each partition)")
+		p.line("(%s lists each partition)", flags)
 	}
 	if total.Rewrite > 0 {
 		p.line("\n%s into about %s", counted(int64(total.Rewrite), "file"), Count(int64(total.After)))
@@ -47,7 +53,6 @@ func Compactions(w io.Writer, parts []layout.Compaction) error {
 		p.line("these files hold %s in %s; compaction keeps all of these rows", counted(total.RewriteRows, "row"),
 			counted(int64(changed), "partition"))
 	}
-	return p.err
 }
 
 // TableLocation prints where the table of a dry run has its files.
