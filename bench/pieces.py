@@ -119,14 +119,18 @@ def serving(sluice: str, work: Path) -> None:
 
 
 def thousands(sluice: str, work: Path) -> None:
-    """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files. No task may run twice."""
+    """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files. No task may run twice.
+
+    The job runs again with smaller files, whose partitions share bands.
+    """
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    # With -n, partitions of less than 4 MiB would share their tasks. With smaller files, they would share bands.
-    options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", "256KiB"]
     source = events(sluice, work, 5000, 500)
-    receipt = served(sluice, source, options, "--threads", "667", "--memory-limit", "64GiB").receipt
-    if (receipt["map_tasks"], receipt["write_tasks"]) != (5000, 2000):
-        raise BenchError("the job was planned with other numbers of tasks than 5,000 and 2,000")
+    for size, reduces in (("256KiB", range(2000, 2001)), ("64KiB", range(1, 1001))):
+        # With -n, partitions of less than 4 MiB would share their tasks.
+        options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", size]
+        receipt = served(sluice, source, options, "--threads", "667", "--memory-limit", "64GiB").receipt
+        if receipt["map_tasks"] != 5000 or receipt["write_tasks"] not in reduces:
+            raise BenchError(f"the job with files of {size} was planned with other numbers of tasks than intended")
 
 
 def main() -> None:

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,8 +15,16 @@ import (
 
 // TestManyReadersRunOnce is a small version of `make bench-pieces ARGS=thousands`. All reduce tasks start together, and
 // most of them wait in their executor for open files. The executors get a tenth of the time, as on a busy machine.
+//
+// With smaller files, the plan puts the same partitions into bands. Then a few tasks read all map outputs, which are
+// more than they may open at a time.
 func TestManyReadersRunOnce(t *testing.T) {
 	t.Parallel()
+	t.Run("without bands", func(t *testing.T) { readersRunOnce(t, "256KiB", false) })
+	t.Run("with bands", func(t *testing.T) { readersRunOnce(t, "64KiB", true) })
+}
+
+func readersRunOnce(t *testing.T, fileSize string, inBands bool) {
 	const maps, reduces = 400, 240
 	in := events(t, 80_000, maps)
 	c := startCluster(t, 0)
@@ -29,10 +38,22 @@ func TestManyReadersRunOnce(t *testing.T) {
 	}
 	c.waitForExecutors(3)
 	j := newJob(t)
-	job := start(t, commandDeadline, "repartition", in, "--out", j.out, "--coordinator", c.address, "--by", "event_id",
-		"--no-fsync", "--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "-o", "json",
-		"--target-file-size", "256KiB") // with smaller files, the partitions would share bands
-	c.waitForJob("the reduce tasks", func(s jobStatus) bool { return s.stage("reduce").Tasks > 0 })
+	args := []string{in, "--out", j.out, "--coordinator", c.address, "--by", "event_id", "--no-fsync", "-o", "json",
+		"--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "--target-file-size", fileSize}
+	var plan struct {
+		Bands int `json:"bands"`
+	}
+	planned := start(t, commandDeadline, append([]string{"plan"}, args...)...).wait()
+	planned.mustExit(t, 0)
+	planned.decode(t, &plan)
+	if (plan.Bands > 0) != inBands {
+		t.Fatalf("the plan has %d bands with files of %s", plan.Bands, fileSize)
+	}
+	job := start(t, commandDeadline, append([]string{"repartition"}, args...)...)
+	waitFor(t, "the reduce tasks", stateDeadline, func() (bool, string) {
+		s, _ := c.theJob()
+		return s.stage("reduce").Tasks > 0, fmt.Sprintf("%+v", s) // those of bands can end between two looks
+	})
 	for until := time.Now().Add(15 * time.Second); job.running() && time.Now().Before(until); {
 		for _, e := range c.executors {
 			e.signal(syscall.SIGSTOP)
@@ -51,8 +72,9 @@ func TestManyReadersRunOnce(t *testing.T) {
 		Retries int `json:"retries"`
 	}
 	r.decode(t, &got)
-	if got.Maps != maps || got.Reduces != reduces || got.Retries != 0 {
-		t.Errorf("got %+v, want %d map tasks, %d reduce tasks, and no second attempt", got, maps, reduces)
+	tasks := cmp.Or(plan.Bands, reduces)
+	if got.Maps != maps || got.Reduces != tasks || got.Retries != 0 {
+		t.Errorf("got %+v, want %d map tasks, %d reduce tasks, and no second attempt", got, maps, tasks)
 	}
 	sameRows(t, in, j.out)
 }

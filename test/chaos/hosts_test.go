@@ -81,9 +81,20 @@ func (r *run) prepareHosts(s scenario) {
 
 var withCopies = []string{"replicas: 2"}
 
-// manyTasks describes a job with 1,500 reduce tasks. Without rebalance, such small partitions would share bands.
-var manyTasks = []string{"partition_by: []", "by: [event_id]", "initial_partition_num: 1500", "split_size: 4MiB",
-	"target_file_size: 64KiB", "rebalance: true"}
+// manyPartitions describes a job with 1,500 partitions. They are so small that they share bands, and so a few tasks.
+var manyPartitions = []string{"partition_by: []", "by: [event_id]", "initial_partition_num: 1500", "split_size: 4MiB",
+	"target_file_size: 64KiB"}
+
+// manyTasks describes the same job with a reduce task for each partition, because rebalance rules out bands.
+var manyTasks = slices.Concat(manyPartitions, []string{"rebalance: true"})
+
+// manyThreads gives three executors a thread for each of these partitions.
+func manyThreads(_ *cluster, n *node) {
+	n.args = append(n.args, "--threads", "500", "--memory-limit", "2GiB")
+	if n.host == 1 { // most of its tasks wait for open files
+		n.prefix = append(n.prefix, "prlimit", "--nofile=1024")
+	}
+}
 
 var onHosts = []scenario{
 	{name: "hosts: scratch disk hangs", executors: 3, hosts: &hosts{more: 30 * time.Second}, fault: hangReads},
@@ -117,13 +128,12 @@ var onHosts = []scenario{
 		r.attemptsFail(0)
 	}},
 	{name: "hosts: 1,500 reduce tasks at a time", executors: 3, lines: manyTasks, flat: true,
-		hosts: &hosts{network: slowReading, executor: func(_ *cluster, n *node) {
-			n.args = append(n.args, "--threads", "500", "--memory-limit", "2GiB")
-			if n.host == 1 { // most of its tasks wait for open files
-				n.prefix = append(n.prefix, "prlimit", "--nofile=1024")
-			}
-		}}, fault: func(r *run) {
+		hosts: &hosts{network: slowReading, executor: manyThreads}, fault: func(r *run) {
 			r.fired = r.attemptsFail(0).stage(1).MostRunning == 1500
+		}},
+	{name: "hosts: 1,500 partitions in bands", executors: 3, lines: manyPartitions, flat: true,
+		hosts: &hosts{network: slowReading, executor: manyThreads}, fault: func(r *run) {
+			r.fired = r.attemptsFail(0).stage(1).Tasks <= 1500/2 // a band has at least two partitions
 		}},
 	{name: "hosts: more map outputs than open files", executors: 2, lines: []string{"split_size: 64KiB"},
 		before: func(t *testing.T, r *run) {
