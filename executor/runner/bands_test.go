@@ -61,7 +61,7 @@ func TestBandsKeepEachRowInItsPlace(t *testing.T) {
 			}
 			plain := plan()
 			plain.runAll(t)
-			for _, memory := range []int64{64 << 20, 100_000} {
+			for _, memory := range []int64{64 << 20, 30_000} {
 				j := plan()
 				p := layout.WithBands(j.conf.Partitioning, 2)
 				if p.Parts == 0 {
