@@ -31,7 +31,7 @@ func (m Metrics) Keep() *Keep {
 			"For how long the table that has waited longest was due at the end of the last round."),
 		lastRound:   one("last_round_timestamp_seconds", "When the last round has ended, or the first one has begun."),
 		files:       one("files", "Data files of all tables before the last round."),
-		smallFiles:  one("small_files", "Those of them below three quarters of the target size."),
+		smallFiles:  one("small_files", "Data files below three quarters of the target size before the last round."),
 		deleteFiles: one("delete_files", "Delete files and deletion vectors of all tables before the last round."),
 		tables:      gauges("tables", "Tables and directories by their state after the last round.", "state"),
 	}
