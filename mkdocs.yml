@@ -63,11 +63,13 @@ nav:
       - benchmarks.md
       - Commands: reference/commands.md
       - Codes of notes: reference/notes.md
+      - Metrics: reference/metrics.md
       - Parquet types: reference/types.md
       - Arrow types: reference/arrow-types.md
       - Table settings: reference/table-settings.md
   - Internals:
       - internals/architecture.md
+      - internals/avoiding-executors.md
       - internals/formats.md
       - internals/packages.md
       - internals/contributing.md
