@@ -13,6 +13,8 @@
 // them.
 //
 // With the variable OTEL_EXPORTER_OTLP_ENDPOINT each job is a trace, below the span of OpenTelemetry in its context.
+//
+// Begin with Run in client.go.
 package client
 
 import (

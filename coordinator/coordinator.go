@@ -1,7 +1,3 @@
-// Package coordinator runs the coordinator's core (package coordinator/core), which does no I/O but makes all
-// decisions. One goroutine owns the core, passes events to it and carries out the actions that it returns. This
-// package connects the core with the journal, the sessions of executors, the jobs API, and the goroutines that plan and
-// publish jobs.
 package coordinator
 
 import (

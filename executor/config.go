@@ -1,8 +1,3 @@
-// Package executor implements an executor: the process that runs attempts. It keeps one session with the
-// coordinator, runs the attempts that the coordinator assigns, and holds the map outputs that other executors read.
-//
-// This package contains the goroutines, lifecycles and retries. Package executor/runner contains the work of an
-// attempt.
 package executor
 
 import (

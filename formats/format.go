@@ -1,4 +1,3 @@
-// Package formats selects the reader or writer for a file of records.
 package formats
 
 import (

@@ -1,8 +1,3 @@
-// Package node runs the processes of a cluster: coordinators, which find each other and replicate the journal, and
-// executors.
-//
-// It is internal to Sluice. Programs use package client; Suspended remains for those that were written before it had
-// this type.
 package node
 
 import (

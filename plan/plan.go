@@ -19,6 +19,8 @@
 //   - The claim comes last, so that a long plan or a wrong option blocks no other job. If another job has changed the
 //     output in the meantime, Prepare starts again.
 //   - A step of the survey that learns what an earlier one needed says so, and survey.Run starts again.
+//
+// Begin with prepare and draft in plan.go, which call the steps in this order.
 package plan
 
 import (

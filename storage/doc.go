@@ -1,5 +1,9 @@
 // Package storage reads the objects of a bucket and publishes new objects.
 //
+// Stores differ in their details, and any request can fail, or succeed without an answer. So the rest of Sluice sends
+// no request itself. It uses a Bucket for objects and package vfs for local files, and tests can make each call of
+// either fail. Begin with bucket.go, and then read vfs/vfs.go.
+//
 // A Backend sends single requests: package s3store to S3, gcsstore to Google and azurestore to Azure, memstore to a
 // store in memory. Traits describe their differences. A Bucket uses a Backend and adds what all of them need:
 //

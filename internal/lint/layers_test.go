@@ -3,7 +3,11 @@ package lint
 import (
 	"fmt"
 	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -117,4 +121,43 @@ func TestTheReadmeExplainsTheFolders(t *testing.T) {
 			t.Errorf("README.md has no link to the folder %s, want one in its table of folders", folder)
 		}
 	}
+}
+
+// namedFile finds the names of source files in a comment.
+var namedFile = regexp.MustCompile(`[\w/]+\.(go|proto|py)\b`)
+
+// TestEachFolderOpensWithItsIdea checks that `go doc ./FOLDER` says where to begin, and names only files that exist.
+func TestEachFolderOpensWithItsIdea(t *testing.T) {
+	for _, folder := range append(slices.Clone(folders), "test") {
+		dir := filepath.Join("..", "..", folder)
+		comment := packageCommentIn(t, dir)
+		if !strings.Contains(strings.Join(strings.Fields(comment), " "), "Begin with ") {
+			t.Errorf("%s needs a package comment with its problem, its idea, and a sentence \"Begin with FILE\"", folder)
+		}
+		for _, name := range namedFile.FindAllString(comment, -1) {
+			if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+				t.Errorf("the package comment of %s names a file that is missing: %v", folder, err)
+			}
+		}
+	}
+}
+
+// packageCommentIn returns the comment that `go doc` prints for a directory. That leaves out the files of tests.
+func packageCommentIn(t *testing.T, dir string) (comment string) {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
+		if err != nil {
+			t.Fatal(err)
+		}
+		comment += file.Doc.Text()
+	}
+	return comment
 }

@@ -7,6 +7,9 @@
 
 The functions take the flags of the `sluice` command as keyword arguments: --partition-by becomes partition_by. Run
 `sluice COMMAND --help` to see them, or start with docs/guides/python.md in this package's directory.
+
+Each function runs the `sluice` program that comes with this package, and rows travel through a pipe as an Arrow
+stream. To read the source, begin with _verbs.py, and then _write.py.
 """
 
 from importlib.metadata import PackageNotFoundError, version
