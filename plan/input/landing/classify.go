@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -140,7 +141,9 @@ func (c *comparison) classify(ctx context.Context, files []File) error {
 				model.NameSome(copies)))
 	}
 	slices.SortFunc(c.run.New, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
-	return c.refuseRewritten(ctx)
+	err = c.refuseRewritten(ctx)
+	c.run.HoldBack()
+	return err
 }
 
 // mark selects the files that a job with --from-now marks as read.
@@ -163,7 +166,7 @@ func (c *comparison) withGrowth(ctx context.Context, all []candidate) ([]candida
 			err = changedMeanwhile(all[i].Path)
 		}
 	}
-	c.run.unread.settling += int64(len(g.unsettled))
+	c.run.unread.settling = slices.AppendSeq(c.run.unread.settling, maps.Keys(g.unsettled))
 	return slices.DeleteFunc(all, func(f candidate) bool { return g.unsettled[f.Path] }), err
 }
 
@@ -229,6 +232,7 @@ func (c *comparison) accept(f candidate) {
 // Conclude is called when New has the files that the job reads. It sets aside the copies of the others, and returns an
 // error if a first job has found only files that are set aside.
 func (r *Run) Conclude() error {
+	r.Notes = append(r.Notes, r.noteOnHeld()...)
 	taken := map[string]bool{"": true}
 	var equal []string
 	for i := range r.New {

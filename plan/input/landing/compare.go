@@ -82,7 +82,7 @@ func (r *Run) settled(f parquet.Found) bool {
 // Compare decides which files of a listing are new, known, duplicates or set aside. The listing was made with Wanted.
 func (r *Run) Compare(ctx context.Context, all parquet.Listing, p Planner) error {
 	r.unread.known = all.Unwanted
-	r.Missing = all.Missing
+	r.Missing, r.inputOf = all.Missing, all.InputOf
 	c := &comparison{run: r, planner: p, examiner: newExaminer(r.fs), found: map[uint64]bool{},
 		replaced: map[uint64]bool{}, originals: newOriginals(), equal: map[rowsKey]*equalFiles{},
 		prefixRows: map[uint64]bool{}, named: newNamed(r.zones, r.job.AsTheyAre)}
@@ -149,7 +149,7 @@ func (c *comparison) toOpen(found []parquet.Found) (open []parquet.Found) {
 		case unchanged && !c.named.hasFile(f.Path): // a named file is compared with the files that are gone
 			c.recordKnown(File{Found: f, content: e.Content}, e)
 		case !c.run.settled(f):
-			c.run.unread.settling++
+			c.run.Unsettled(f.Path)
 		default:
 			open = append(open, f)
 		}
@@ -210,7 +210,7 @@ func (c *comparison) examineAll(ctx context.Context, found []parquet.Found) ([]F
 		case errors.Is(err, fs.ErrNotExist) && !storage.IsKind(err, storage.NoBucket):
 			c.run.Missing = append(c.run.Missing, found[i].Path)
 		case errors.Is(err, errChanged) || storage.IsKind(err, storage.Changed):
-			c.run.unread.settling++
+			c.run.Unsettled(found[i].Path)
 		case unreadable && c.run.job.DeleteWhere == "": // later files of a change feed must not overtake it
 			c.run.SetAside(found[i], err.Error(), true) // another mode, owner or class of storage is not another version
 		default:

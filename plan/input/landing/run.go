@@ -10,6 +10,7 @@
 //	classify.go     which files are read, skipped or set aside; rewritten.go refuses files that Sluice made from others
 //	grown.go        files that begin with the content of an entry; prefixes.go computes the hashes
 //	snapshots.go    equal files that are no duplicates; inplace.go finds out whether the file of an entry exists
+//	holdback.go     the files of a change feed that must not overtake an unread one
 //	again.go        the files that --again reads; gone.go counts those that it cannot read
 //	standins.go     which files can take the place of one that was read
 //	revision.go     files that have changed or grown; named.go has the paths of --as-they-are
@@ -68,6 +69,7 @@ type Run struct {
 	fs      vfs.FS
 	now     time.Time
 	zones   *zones
+	inputOf map[string]int // see parquet.Listing
 	unread  unread
 	present entrySet         // the entries whose files the listing has shown with their content
 	touched []readlist.Entry // the entries of known files that have another version now
@@ -84,7 +86,8 @@ type unread struct {
 	skipped  []skipped
 	gone     []readlist.Entry // for a job that reads files again: the entries with rows that have no file
 	known    int64            // the number of files that were read before
-	settling int64            // the number of files that have changed too recently
+	settling []string         // the paths of the files that have changed too recently
+	held     int64            // the number of files that wait for those
 	// asideBefore has the files that the list has set aside, by path.
 	asideBefore map[string]readlist.Aside
 }
@@ -277,7 +280,7 @@ func (r *Run) WasSetAside(f parquet.Found) bool {
 }
 
 // Unsettled records that a new file has changed since it was listed. A later job reads it.
-func (r *Run) Unsettled() { r.unread.settling++ }
+func (r *Run) Unsettled(file string) { r.unread.settling = append(r.unread.settling, file) }
 
 func (r *Run) sortAside() {
 	slices.SortFunc(r.unread.aside, func(a, b readlist.Aside) int { return cmp.Compare(a.Path, b.Path) })
@@ -287,7 +290,7 @@ func (r *Run) sortAside() {
 func (r *Run) Receipt() *model.LandingReceipt {
 	r.sortAside()
 	out := &model.LandingReceipt{ReadList: r.Dir, Version: r.List.Version.Number, Known: r.unread.known,
-		Settling: r.unread.settling, NumSetAside: int64(len(r.unread.aside))}
+		Settling: int64(len(r.unread.settling)), NumSetAside: int64(len(r.unread.aside))}
 	if r.job.FromNow {
 		out.Marked = int64(len(r.New))
 	}

@@ -126,6 +126,9 @@ func Survey(ctx context.Context, fsys vfs.FS, job compiled.Job, in tableformat.I
 	if err := n.adviseOnAltered(ctx, to != nil); err != nil {
 		return nil, err
 	}
+	if err := run.RefuseOvertaking(); err != nil {
+		return nil, err
+	}
 	n.followPartitioning()
 	unfinished, err := n.warningsOf(ctx, run.List.Unfinished)
 	if err != nil {
@@ -155,6 +158,9 @@ func nothingNew(job *compiled.Job, run *landing.Run) string {
 	if r.Settling > 0 {
 		parts = append(parts, fmt.Sprintf("%d changed in the last %v and may still be growing (--settle sets this wait)",
 			r.Settling, job.SettleTime()))
+	}
+	if run.NumHeld() > 0 {
+		parts = append(parts, fmt.Sprintf("%d held back", run.NumHeld()))
 	}
 	if r.NumSetAside > 0 {
 		parts = append(parts, fmt.Sprintf("%d set aside (`sluice status` says why)", r.NumSetAside))

@@ -215,17 +215,23 @@ func (c *selection) surveyOfCompatible(ctx context.Context) (s *survey.Survey, e
 	return s, nil
 }
 
-// dropChanged removes the files that the survey has found in another state than the listing.
+// dropChanged removes the files that the survey has found in another state than the listing, and those that have
+// to wait for them.
 func (c *selection) dropChanged(s *survey.Survey) {
 	var kept []parquet.Found
 	for i, f := range c.files {
 		if hasChanged(f, &s.Files()[i]) {
-			c.run.Unsettled()
+			c.run.Unsettled(f.Path)
 			continue
 		}
 		kept = append(kept, f)
 	}
-	c.files = kept
+	if len(kept) == len(c.files) {
+		return
+	}
+	c.run.HoldBack()
+	isNew := lists.Set(lists.Of(c.run.New, func(f landing.File) string { return f.Path }))
+	c.files = lists.Filter(kept, func(f parquet.Found) bool { return isNew[f.Path] })
 }
 
 // hasChanged reports whether a file was opened in another state than it was listed in. An object is read by its ETag.

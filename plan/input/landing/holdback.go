@@ -1,0 +1,114 @@
+package landing
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// A change feed stores nothing about a deleted row. So if a job applied a delete while an earlier file is still unread,
+// that file would bring the row back. This file keeps later files from overtaking one that the job cannot read.
+
+// IsNamedLoad reports whether a file has the name that AWS DMS gives to the rows from before all changes.
+func IsNamedLoad(file string) bool { return strings.HasPrefix(path.Base(file), "LOAD") }
+
+var digitsOrOthers = regexp.MustCompile(`[0-9]+|[^0-9]+`)
+
+// byNumbers compares paths so that 9.csv precedes 10.csv.
+func byNumbers(a, b string) int {
+	isNumber := func(part string) bool { return part[0] >= '0' && part[0] <= '9' }
+	return slices.CompareFunc(digitsOrOthers.FindAllString(a, -1), digitsOrOthers.FindAllString(b, -1),
+		func(x, y string) int {
+			if !isNumber(x) || !isNumber(y) {
+				return strings.Compare(x, y)
+			}
+			x, y = strings.TrimLeft(x, "0"), strings.TrimLeft(y, "0")
+			return cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(x, y))
+		})
+}
+
+// inFeed compares the places of two files in a feed. The name alone makes a first load, since the columns of a file
+// that is still being written are not known.
+func (r *Run) inFeed(a, b string) int {
+	return cmp.Or(cmp.Compare(r.inputOf[a], r.inputOf[b]), lists.TrueFirst(IsNamedLoad(a), IsNamedLoad(b)),
+		byNumbers(a, b), strings.Compare(a, b))
+}
+
+// seriesOf is equal for the files of a directory whose names differ only in digits.
+func seriesOf(file string) string { return path.Dir(file) + "/" + withoutDigits(path.Base(file)) }
+
+// HoldBack removes the files from New that have to wait for one that still settles, if the job applies a change feed.
+// It is called again after Unsettled.
+//
+// If names are random, or several writers have a directory each, some early name may be settling at any time. A later
+// name therefore does not wait if its file is older than one that the job reads: it would be overtaken, or wait for
+// ever. But nothing passes a first load, or an earlier file of its own series.
+func (r *Run) HoldBack() {
+	if r.job.DeleteWhere == "" || len(r.unread.settling) == 0 {
+		return
+	}
+	times := map[string]int64{}
+	for i := range r.New {
+		times[r.New[i].Path] = r.New[i].ModTime
+	}
+	unsettled := lists.Set(r.unread.settling)
+	all := slices.Concat(r.unread.settling, lists.Of(r.New, func(f File) string { return f.Path }))
+	slices.SortFunc(all, r.inFeed)
+	waits, waitingSeries := map[string]bool{}, map[string]bool{}
+	var newestRead int64
+	for _, file := range slices.Compact(all) {
+		switch {
+		case unsettled[file] && IsNamedLoad(file):
+			newestRead = 0
+		case unsettled[file]:
+		case len(waits) == 0 && IsNamedLoad(file): // it can be written long after the first changes
+			continue
+		case len(waits) == 0:
+			newestRead = max(newestRead, times[file])
+			continue
+		case times[file] < newestRead && !waitingSeries[seriesOf(file)]:
+			continue
+		default:
+			r.unread.held++
+		}
+		waits[file], waitingSeries[seriesOf(file)] = true, true
+	}
+	r.New = slices.DeleteFunc(r.New, func(f File) bool { return waits[f.Path] })
+	r.unread.skipped = slices.DeleteFunc(r.unread.skipped, func(f skipped) bool { // an original precedes its copies
+		waits[f.Path] = waits[f.original.path]
+		return waits[f.Path]
+	})
+}
+
+// NumHeld returns the number of the files that HoldBack has removed, apart from those that settle.
+func (r *Run) NumHeld() int64 { return r.unread.held }
+
+func (r *Run) noteOnHeld() model.Notes {
+	if r.unread.held == 0 {
+		return nil
+	}
+	return model.Notes{model.CodeFilesLeft.Notef("%s changed too recently (--settle), and a change feed is applied in "+
+		"order, so the next job reads it and %s", slices.MinFunc(r.unread.settling, r.inFeed),
+		model.NumberOf(r.unread.held, "later file"))}
+}
+
+// RefuseOvertaking returns an error if the job applies a change feed, and would read a file that follows one which is
+// set aside. Such a file does not become readable by waiting, so a job that only left the later ones would hide that
+// the feed has stopped.
+func (r *Run) RefuseOvertaking() error {
+	if r.job.DeleteWhere == "" || r.job.FromNow || len(r.unread.aside) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(r.unread.aside, func(a, b readlist.Aside) int { return r.inFeed(a.Path, b.Path) })
+	if !slices.ContainsFunc(r.New, func(f File) bool { return r.inFeed(first.Path, f.Path) < 0 }) {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "a change feed stops at %s, because loading it after later files could bring "+
+		"deleted rows back: %s", first.Path, first.Why)
+}
