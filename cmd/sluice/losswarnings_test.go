@@ -79,21 +79,21 @@ func TestAnUpsertWarnsIfAnOlderFileWins(t *testing.T) {
 func TestAnUpsertWarnsIfAFirstLoadWins(t *testing.T) {
 	testpart.Only(t, "gate")
 	s := newScene(t, "", "")
-	s.write("dms/LOAD1.csv", "id,v\n1,1\n2,1\n3,1\n")
+	s.write("dms/full1.csv", "id,v\n1,1\n2,1\n3,1\n")
 	s.write("dms/2024.csv", "Op,id,v\nD,1,2\nU,2,2\n")
-	s.write("apart/LOAD1.csv", "id,v\n3,1\n")
+	s.write("apart/full1.csv", "id,v\n3,1\n")
 	s.write("apart/2024.csv", "Op,id,v\nD,1,2\nU,2,2\n")
 	s.write("json/1.ndjson", `{"id":1,"Op":"D"}`)
 	s.write("json/2.ndjson", `{"id":1}`)
-	s.must("convert dms/LOAD1.csv parquet/LOAD1.parquet")
+	s.must("convert dms/full1.csv parquet/full1.parquet")
 	s.must("convert dms/2024.csv parquet/2024.parquet")
 	for input, warns := range map[string]bool{
 		"dms": true, "parquet": true, "dms --new --settle 0s": true,
-		"dms --newest-by v": false, "dms/LOAD1.csv dms/2024.csv": false, "apart": false, "json": false,
+		"dms --newest-by v": false, "dms/full1.csv dms/2024.csv": false, "apart": false, "json": false,
 	} {
 		s.check(os.RemoveAll("mart"))
 		s.wantWarning(`repartition --out mart --mode upsert --unique-by id --delete-where "Op = 'D'" `+input,
-			"--newest-by.*LOAD1.*looks like a first load.* wins against .*2024|ndjson.* wins against", warns)
+			"--newest-by.*full1.*looks like a first load.* wins against .*2024|ndjson.* wins against", warns)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/shuffle/losers"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -132,15 +133,20 @@ func (p *planner) checkCondition(d dataset, where *filter.Expr, columns *schema.
 	return cmp.Or(err, listing.CheckOrdered(bound, d.paths()))
 }
 
-// warnOfTextVersions adds a warning for each column of the option newest_by that is text. Its order is right for
-// times in one zone and numbers of one length, and for no others.
-func (p *planner) warnOfTextVersions(columns *schema.Schema) {
-	for _, name := range p.job.NewestBy {
-		i := columns.Root().FieldIndexByName(name)
-		if i >= 0 && declared.IsText(columns.Root().Field(i)) {
+// warnOfTextVersions adds a warning for each column of the option newest_by that is text, unless the search has only
+// seen values whose order is right, such as times of one form and zone.
+func (p *planner) warnOfTextVersions(columns *schema.Schema, seen []losers.Texts) {
+	for k, name := range p.job.NewestBy {
+		switch i := columns.Root().FieldIndexByName(name); {
+		case i < 0 || !declared.IsText(columns.Root().Field(i)):
+		case seen[k].Unordered:
 			p.note(model.CodeColumnType.Warningf("newest_by: column %q is text, which is compared character by "+
 				"character: 9 wins against 10, and the zones of times do not count; give it its type with --type "+
 				"when the dataset is first written", name))
+		case seen[k].Preimage:
+			p.note(model.CodeColumnType.Warningf("newest_by: column %q has the value update_preimage, which sorts "+
+				"after update_postimage, so the state before an update wins: leave these rows out of the input, as "+
+				"docs/guides/delete-and-upsert.md shows for Delta's change feed", name))
 		}
 	}
 }

@@ -2,7 +2,6 @@ package rowchange
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -16,31 +15,31 @@ import (
 
 // warnOfErased warns if an upsert replaces stored values by null because an input file lacks their column. The option
 // that permits this also fixes the type of the column, so it may be in the command for that reason alone.
-func (p *planner) warnOfErased(ctx context.Context, key losers.Key, input losers.Rows, d dataset, found *stored,
-	result *losers.Result) error {
-	if len(p.survey.Lacked) == 0 || result.Counts.Replaced == 0 {
+func (o *outcome) warnOfErased(ctx context.Context) error {
+	result := o.decided
+	if len(o.survey.Lacked) == 0 || result.Counts.Replaced == 0 {
 		return nil
 	}
 	var winning []model.SplitChunk
 	for i := range result.New {
 		if rows, lost := result.New[i].Count(); lost < rows && result.New[i].Decides {
-			winning = append(winning, input.Chunks[i])
+			winning = append(winning, o.input.Chunks[i])
 		}
 	}
 	var erased, files []string
-	for _, name := range slices.Sorted(maps.Keys(p.survey.Lacked)) {
-		column := p.survey.Lacked[name]
+	for _, name := range slices.Sorted(maps.Keys(o.survey.Lacked)) {
+		column := o.survey.Lacked[name]
 		lacking := lists.Filter(winning, func(c model.SplitChunk) bool { return column.Files[c.Path] })
 		if len(lacking) == 0 {
 			continue
 		}
-		replaced, loses := result.Stored, false
+		ofLacking, loses := result, false
 		var err error
 		if len(lacking) < len(winning) {
-			replaced, err = p.replacedBy(ctx, key, losers.Rows{Conf: input.Conf, Chunks: lacking}, found)
+			ofLacking, err = o.searchWith(ctx, lacking)
 		}
 		if err == nil {
-			loses, err = p.losesValues(ctx, d, name, column, found, replaced)
+			loses, err = o.losesValues(ctx, o.dataset, name, column, o.found, ofLacking.Stored)
 		}
 		if err != nil {
 			return staleIfChanged(err)
@@ -52,30 +51,12 @@ func (p *planner) warnOfErased(ctx context.Context, key losers.Key, input losers
 	}
 	if len(erased) > 0 {
 		slices.Sort(files)
-		p.note(model.CodeDataRemoved.Warningf("the upsert erases stored values of %s, because a column whose type you "+
+		o.note(model.CodeDataRemoved.Warningf("the upsert erases stored values of %s, because a column whose type you "+
 			"state with --type or --schema may be missing, and so may one of --delete-where; without that option it "+
 			"refuses such files: %s",
 			model.NameSome(erased), model.NameSome(slices.Compact(files))))
 	}
 	return nil
-}
-
-// replacedBy returns the stored rows that lose against a part of the input.
-func (p *planner) replacedBy(ctx context.Context, key losers.Key, part losers.Rows,
-	found *stored) (_ []losers.Chunk, err error) {
-	search := losers.Begin(p.Options, key, losers.Newest)
-	defer func() { err = errors.Join(err, search.Close()) }()
-	if err := search.AddNew(ctx, part); err != nil {
-		return nil, err
-	}
-	if err := search.AddStored(ctx, found.rows()); err != nil {
-		return nil, err
-	}
-	result, err := search.Resolve(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return result.Stored, nil
 }
 
 // losesValues reports whether a replaced row has a value in the lacked fields of a column. replaced has an element for

@@ -4,6 +4,7 @@
 package rowchange
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -52,6 +53,9 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 
 // withInput searches the rows of the input, and the stored rows if the job adds to them.
 func (p *planner) withInput(ctx context.Context) (err error) {
+	if err := p.refuseMisspelledMark(ctx); err != nil {
+		return err
+	}
 	s := p.survey
 	key := losers.KeyOf(p.job.Spec(), &s.Partitioning.Rule)
 	if all := lists.Without(parquet.ColumnNames(s.Schema.Columns), s.Schema.TimeParts); p.comparesRows(all) {
@@ -73,7 +77,6 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	if err := search.AddNew(ctx, input); err != nil {
 		return err
 	}
-	p.warnOfTextVersions(s.Schema.Columns)
 	p.compareFileTimes(search, input.Chunks)
 	var d dataset
 	var found stored
@@ -87,9 +90,12 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 		return err
 	}
 	p.beginMasks(result)
-	p.warnOfOlderWinners(input.Chunks, result.Overruled)
-	p.warnOfResent(input.Chunks, result)
-	if err := p.warnOfErased(ctx, key, input, d, &found, result); err != nil {
+	p.warnOfTextVersions(s.Schema.Columns, result.Versions)
+	o := &outcome{planner: p, key: key, input: input, dataset: d, found: &found, decided: result}
+	o.warnOfMissed()
+	o.warnOfOlderWinners(ctx)
+	o.warnOfResent(ctx)
+	if err := o.warnOfErased(ctx); err != nil {
 		return err
 	}
 	if err := p.maskInput(input.Chunks, result.New); err != nil {
@@ -217,7 +223,6 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	if err != nil {
 		return found, nil, err
 	}
-	p.warnOfTextVersions(columns)
 	if found, err = d.find(ctx, columns, nil, ""); err != nil {
 		return found, nil, err
 	}
@@ -227,16 +232,22 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 		return found, nil, err
 	}
 	result, err := search.Resolve(ctx)
+	if err == nil {
+		p.warnOfTextVersions(columns, result.Versions)
+	}
 	return found, result, err
 }
 
-// rowsOf returns the input of a survey as its tasks read it, in the order of its inputs and their paths. The files
-// that get other types are not among them: their rows are stored ones.
+// rowsOf returns the input of a survey as its tasks read it, in the order of its inputs and their paths, but with
+// the first load of each input first. The files that get other types are not among them: their rows are stored ones.
 func rowsOf(s *survey.Survey) (losers.Rows, error) {
 	conf, err := s.Conf(model.ExecutionStaged)
 	conf.Deletes = s.Deletes
 	chunks := slices.DeleteFunc(losers.ChunksOf(s.Files()), func(c model.SplitChunk) bool { return c.Rewritten })
-	slices.SortStableFunc(chunks, func(a, b model.SplitChunk) int { return s.InputOf[a.Path] - s.InputOf[b.Path] })
+	isLoad := lists.Set(s.Loads)
+	slices.SortStableFunc(chunks, func(a, b model.SplitChunk) int {
+		return cmp.Or(s.InputOf[a.Path]-s.InputOf[b.Path], lists.TrueFirst(isLoad[a.Path], isLoad[b.Path]))
+	})
 	return losers.Rows{Conf: &conf, Chunks: chunks}, err
 }
 

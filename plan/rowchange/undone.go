@@ -1,6 +1,8 @@
 package rowchange
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -20,62 +22,73 @@ const (
 )
 
 // compareFileTimes makes the search of an upsert count the rows that lose only because an older file has a later path.
-// The user has chosen the order of the inputs, so all files of a later input count as newer. A first load
-// counts as the oldest file of its input, because a copy of the folder has lost the times.
 func (p *planner) compareFileTimes(search *losers.Search, input []model.SplitChunk) {
-	if p.job.Rule != compiled.NewestWins || len(p.job.NewestBy) > 0 {
-		return
+	if p.job.Rule == compiled.NewestWins && len(p.job.NewestBy) == 0 {
+		search.CompareTimes(lists.Of(input, p.timeOf), oneDelivery.Milliseconds())
 	}
-	search.CompareTimes(lists.Of(input, func(c model.SplitChunk) int64 {
-		if p.isFirstLoad(c.Path) {
-			c.ModTime = 0
-		}
-		return int64(p.survey.InputOf[c.Path])<<timeBits + time.Unix(0, c.ModTime).UnixMilli()
-	}), oneDelivery.Milliseconds())
 }
 
-func (p *planner) isFirstLoad(path string) bool {
-	_, found := slices.BinarySearch(p.survey.FirstLoads, path)
+// timeOf returns a number that grows with the milliseconds of a file's time. The user has chosen the order of the
+// inputs, so all files of a later input count as newer. A first load counts as the oldest file of its input, because
+// it can take longer than the first changes, and a copy of the folder has lost the times.
+func (p *planner) timeOf(c model.SplitChunk) int64 {
+	if _, isLoad := slices.BinarySearch(p.survey.Loads, c.Path); isLoad || p.looksLikeLoad(c.Path) {
+		c.ModTime = 0
+	}
+	return int64(p.survey.InputOf[c.Path])<<timeBits + time.Unix(0, c.ModTime).UnixMilli()
+}
+
+func (p *planner) looksLikeLoad(path string) bool {
+	_, found := slices.BinarySearch(p.survey.LikeLoads, path)
 	return found
 }
 
-func (p *planner) warnOfOlderWinners(input []model.SplitChunk, o losers.Overruled) {
-	if o.Rows == 0 {
+// warnOfOlderWinners warns if the output would get other rows with the files in the order of their times.
+func (o *outcome) warnOfOlderWinners(ctx context.Context) {
+	overruled, input := o.decided.Overruled, o.input.Chunks
+	if overruled.Rows == 0 {
 		return
 	}
-	winner := input[o.Winner].Path
-	if p.isFirstLoad(winner) {
+	byTime := lists.Indexes(len(input))
+	slices.SortStableFunc(byTime, func(a, b int) int { return cmp.Compare(o.timeOf(input[a]), o.timeOf(input[b])) })
+	if o.isSameWith(ctx, byTime) {
+		return
+	}
+	winner := input[overruled.Winner].Path
+	if o.looksLikeLoad(winner) {
 		winner += ", which looks like a first load because it lacks the columns of --delete-where,"
 	}
-	p.note(model.CodeOlderRowsWin.Warningf("without --newest-by, the file whose path sorts last wins, so older files "+
+	o.note(model.CodeOlderRowsWin.Warningf("without --newest-by, the file whose path sorts last wins, so older files "+
 		"override %s of newer files: name the column that orders the changes with --newest-by, or give the files as "+
 		"separate inputs, the oldest first; for example, %s wins against %s",
-		model.NumberOf(o.Rows, "row"), winner, input[o.Loser].Path))
+		model.NumberOf(overruled.Rows, "row"), winner, input[overruled.Loser].Path))
 }
 
-// warnOfResent warns of the files of a landing zone that have known content, and whose rows get into the output.
-func (p *planner) warnOfResent(input []model.SplitChunk, result *losers.Result) {
+// warnOfResent warns of the files of a landing zone that have known content, if they change the output.
+func (o *outcome) warnOfResent(ctx context.Context) {
+	result, input := o.decided, o.input.Chunks
 	undone := "updates and deletes"
 	switch {
-	case p.survey.Landing == nil:
+	case o.survey.Landing == nil:
 		return
-	case len(p.job.NewestBy) == 0:
+	case len(o.job.NewestBy) == 0:
 	case result.Counts.Inserted == 0:
 		return
 	default: // versions protect updated rows, but a deleted row has none
 		undone = "deletes"
 	}
 	var names []string
-	resent := p.survey.Landing.Resent()
+	resent := o.survey.Landing.Resent()
 	for i := range input {
 		rows, lost := result.New[i].Count()
-		mayDelete := result.Counts.Deleted > 0 && result.New[i].Decides && len(p.job.NewestBy) == 0
+		mayDelete := result.Counts.Deleted > 0 && result.New[i].Decides && len(o.job.NewestBy) == 0
 		if (lost < rows || mayDelete) && resent[input[i].Path] {
 			names = append(names, input[i].Path)
 		}
 	}
-	if len(names) > 0 {
-		p.note(model.CodeDuplicate.Warningf("the upsert applies the content of an earlier file again, which undoes "+
+	others := lists.Filter(lists.Indexes(len(input)), func(i int) bool { return !resent[input[i].Path] })
+	if len(names) > 0 && !o.isSameWith(ctx, others) {
+		o.note(model.CodeDuplicate.Warningf("the upsert applies the content of an earlier file again, which undoes "+
 			"later %s of its rows; --duplicates skip leaves such files out, and --duplicates read states that they "+
 			"are new: %s", undone, model.NameSome(names)))
 	}

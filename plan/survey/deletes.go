@@ -10,64 +10,34 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
-	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
 )
 
-// deletesOf returns how the deletes among the rows of an upsert are found; nil if it has none.
-func deletesOf(ctx context.Context, r *Request, s *Survey) (*model.FeedDeletes, error) {
+// findDeletes sets Deletes, and what else depends on the marks of the files. It returns warnings.
+func (s *Survey) findDeletes(ctx context.Context, r *Request) (model.Notes, error) {
 	marks, err := s.Schema.DeleteFilter(&s.Job)
-	if marks == nil || err != nil {
+	if err != nil {
 		return nil, err
 	}
-	d, in := &model.FeedDeletes{Where: s.Schema.DeleteWhere(&s.Job)}, s.Schema.Input
-	if s.Table != nil {
-		d.Required = unify.RequiredColumns(s.Schema.Columns)
-	}
-	if in.Records != nil {
-		d.Required = append(d.Required, in.Records.Required...)
-	}
-	if marks.TakesNulls() { // otherwise the nulls of a file that lacks the columns are no deletes
-		d.Unmarked, err = unmarkedFiles(ctx, r, s)
-	}
-	if err == nil && s.Job.Where != "" {
-		err = s.checkFilteredDeletes(ctx, d, marks)
-	}
-	return d, err
-}
-
-// firstLoads returns Survey.FirstLoads. A JSON file never looks like one, since writers leave out fields that are null.
-func firstLoads(ctx context.Context, r *Request, s *Survey) ([]string, error) {
-	records := s.Schema.Input.Records
-	if s.Deletes == nil || len(s.Job.NewestBy) > 0 || (records != nil && records.Format == model.FormatNDJSON) {
-		return nil, nil
-	}
-	return unmarkedFiles(ctx, r, s)
-}
-
-// unmarkedFiles returns the sorted paths of the files that lack all columns of the condition for deletes.
-func unmarkedFiles(ctx context.Context, r *Request, s *Survey) ([]string, error) {
-	in := s.Schema.Input
-	names, paths := s.Job.MarkColumns(), make([]string, len(in.Files))
-	o := footers.Options{FS: r.FS, Job: &r.Job, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers}
-	err := parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
-		f := &in.Files[i]
-		if f.Rewritten || len(lists.Without(names, hive.Names(f.RelPath))) < len(names) {
-			return nil
+	if marks != nil {
+		s.Deletes = &model.FeedDeletes{Where: s.Schema.DeleteWhere(&s.Job)}
+		if s.Table != nil {
+			s.Deletes.Required = unify.RequiredColumns(s.Schema.Columns)
 		}
-		lacked, _, err := in.Lacked(ctx, o, i, names)
-		if len(lacked) == len(names) {
-			paths[i] = f.Path
+		if records := s.Schema.Input.Records; records != nil {
+			s.Deletes.Required = append(s.Deletes.Required, records.Required...)
 		}
-		return err
-	})
-	return slices.Sorted(slices.Values(lists.Without(paths, []string{""}))), err
+	}
+	warnings, err := s.examineMarks(ctx, r, marks)
+	if err == nil && marks != nil && s.Job.Where != "" {
+		err = s.checkFilteredDeletes(ctx, s.Deletes, marks)
+	}
+	return warnings, err
 }
 
 // checkFilteredDeletes refuses a job whose filter is null for a delete, which often has nothing but its key. Leaving it

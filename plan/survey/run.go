@@ -104,10 +104,8 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if s, err = v.withCategories(ctx, s); err != nil {
 		return nil, err
 	}
-	if s.Deletes, err = deletesOf(ctx, r, s); err != nil {
-		return nil, err
-	}
-	if s.FirstLoads, err = firstLoads(ctx, r, s); err != nil {
+	ofMarks, err := s.findDeletes(ctx, r)
+	if err != nil {
 		return nil, err
 	}
 	lacked, err := checkBatch(ctx, r, s, v.Job.Types)
@@ -118,7 +116,7 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s = s.WithNotes(append(lacked.notes(), warnings...)...)
+	s = s.WithNotes(slices.Concat(ofMarks, lacked.notes(), warnings)...)
 	s.Lacked = lacked
 	s.around = v.around
 	if r.Purpose == schemas.ForQuery && in.IsText() {

@@ -104,8 +104,9 @@ type Survey struct {
 	Lacked Lacked
 	// Deletes is set for an upsert whose input can have deletes.
 	Deletes *model.FeedDeletes
-	// FirstLoads are the sorted paths of the files that look like the first load of a feed without versions.
-	FirstLoads []string
+	// Loads are the sorted paths of the files that lack the marks of deletes and are named as a first load. Their rows
+	// precede the others of their input. LikeLoads, for a feed without versions, also has such files with other names.
+	Loads, LikeLoads []string
 	// FormsAgain is set for a job with --again. LaterFiles counts the files that such a job leaves to the next one.
 	FormsAgain *FormsAgain
 	LaterFiles int64

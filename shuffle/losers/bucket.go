@@ -21,6 +21,7 @@ type tally struct {
 	Ties       int64 `json:"ties"`
 
 	Overruled Overruled `json:"overruled,omitzero"`
+	Missed    missed    `json:"missed,omitzero"`
 }
 
 func (t *tally) add(o tally) {
@@ -32,6 +33,7 @@ func (t *tally) add(o tally) {
 	t.LostProbes += o.LostProbes
 	t.Ties += o.Ties
 	t.Overruled.add(o.Overruled)
+	t.Missed.add(o.Missed)
 }
 
 // pages visits the records of one side of a bucket. It can be called again.
@@ -58,7 +60,7 @@ type judge struct {
 	hashing    hashing
 	tableBytes int64
 	times      *chunkTimes // nil if no row can be overruled
-	// marked states that the version of each record that builds is followed by a byte, which is 1 for a delete.
+	// marked states that the version of each record that builds is followed by a mark, such as wholeDelete.
 	marked bool
 	// report receives verdicts: the rows that lose, and with the position maxUnitRows the units of rows that have won. It
 	// can receive a verdict several times.
@@ -100,12 +102,15 @@ func (j *judge) decide(ctx context.Context, bucket pages, s share) (all tally, e
 		e := &j.table.entries[i]
 		switch {
 		case e.id.side() != builds:
-		case e.deletes && e.stored:
+		case e.mark != noDelete && e.stored:
 			j.tally.Deleting++
 			j.lose(e.id)
-		case e.deletes:
+		case e.mark != noDelete:
 			j.tally.Unmatched++
 			j.lose(e.id)
+			if e.mark == partialDelete && !e.hasRow {
+				j.tally.Missed.add(missed{Rows: 1, Unit: e.id.unit()})
+			}
 		case e.stored:
 			j.tally.Replacing++
 		default:
@@ -130,17 +135,17 @@ func (j *judge) build(_ int, page []byte) error {
 			continue
 		}
 		j.tally.Built++
-		deletes := false
+		mark := noDelete
 		if last := len(version) - 1; j.marked {
-			version, deletes = version[:last], version[last] == 1
+			version, mark = version[:last], version[last]
 		}
 		switch e, cell := j.table.find(hash, key); {
 		case e == nil && j.table.bytes() > j.tableBytes && j.share.bits < maxShareBits:
 			return errTableFull
 		case e == nil:
-			j.table.insert(cell, hash, id, key, version, deletes)
+			j.table.insert(cell, hash, id, key, version, mark)
 		case j.rule != Listed:
-			j.contest(e, id, version, deletes)
+			j.contest(e, id, version, mark)
 		}
 	}
 	return j.flush(verdictBatch)
@@ -158,7 +163,7 @@ func (j *judge) probe(_ int, page []byte) error {
 		e.stored = true
 		switch {
 		case j.rule == Newest:
-			j.contest(e, id, version, false)
+			j.contest(e, id, version, noDelete)
 		case j.rule == Listed:
 			j.lose(id)
 		case e.id.side() == builds:
@@ -173,7 +178,8 @@ func (j *judge) probe(_ int, page []byte) error {
 }
 
 // contest compares a row with the best one of its key.
-func (j *judge) contest(e *entry, id rowID, version []byte, deletes bool) {
+func (j *judge) contest(e *entry, id rowID, version []byte, mark byte) {
+	e.hasRow = e.hasRow || mark == noDelete
 	order := bytes.Compare(version, j.table.version(e))
 	if order >= 0 {
 		e.tied = order == 0
@@ -183,7 +189,7 @@ func (j *judge) contest(e *entry, id rowID, version []byte, deletes bool) {
 	}
 	if order > 0 || (order == 0 && id > e.id) {
 		e.id, id = id, e.id
-		e.deletes = deletes
+		e.mark = mark
 	}
 	j.lose(id)
 	j.win(e.id)

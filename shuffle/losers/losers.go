@@ -79,6 +79,9 @@ type Result struct {
 	Unmatched int64
 	// Overruled is set after Search.CompareTimes.
 	Overruled Overruled
+	Missed    Missed
+	// Versions has an element for each column of Key.NewestBy.
+	Versions []Texts
 }
 
 // Key names top-level columns of JobConf.InputSchema, which have the same types in new and stored rows.

@@ -69,7 +69,7 @@ func (m *marks) reader(chunks []model.SplitChunk) *markReader {
 	return r
 }
 
-// find returns a byte for each row of a batch, which is 1 for a delete; nil if r is nil. vecs are those of the leaves.
+// find returns a byte for each row of a batch, wholeDelete or noDelete; nil if r is nil. vecs are those of the leaves.
 // The second result is set if a row has a null that it must not have. Its position is that in the batch.
 func (r *markReader) find(unit int, version *encoder, vecs []*vector.Vector) ([]byte, *nullKey) {
 	if r == nil {
@@ -81,7 +81,7 @@ func (r *markReader) find(unit int, version *encoder, vecs []*vector.Vector) ([]
 		r.selected = r.evaluator.Select(vecs[len(r.required):], rows, 0, r.selected)
 	}
 	for _, row := range r.selected {
-		r.deletes[row] = 1
+		r.deletes[row] = wholeDelete
 		for i := range version.columns {
 			if v := &version.columns[i]; v.mayBeNull && v.isNull(int(row)) {
 				return nil, &nullKey{Position: int64(row), Version: v.name}
@@ -94,7 +94,7 @@ func (r *markReader) find(unit int, version *encoder, vecs []*vector.Vector) ([]
 			if len(vecs[i].Rep) == 0 || vecs[i].Rep[slot] == 0 {
 				row++
 			}
-			if def == 0 && r.deletes[row] == 0 {
+			if def == 0 && r.deletes[row] == noDelete {
 				return nil, &nullKey{Position: int64(row), Required: name}
 			}
 		}

@@ -126,11 +126,12 @@ func (s *Search) result(l *ledger, t tally) (*Result, error) {
 	case Listed:
 		return &Result{Stored: chunks[probes], Counts: model.RowChanges{Removed: lost[probes]}, Unmatched: t.Alone}, nil
 	case StoredOnly:
-		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties}}, nil
+		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties},
+			Versions: s.versions}, nil
 	default:
 		return &Result{New: chunks[builds], Stored: chunks[probes], Counts: model.RowChanges{Inserted: t.Alone,
 			Replaced: t.Replacing, Superseded: lost[builds] - t.Deleting - t.Unmatched,
 			Removed: lost[probes] - t.Replacing, Deleted: t.Deleting, Unmatched: t.Unmatched},
-			Overruled: t.Overruled}, nil
+			Overruled: t.Overruled, Missed: s.describeMissed(t.Missed), Versions: s.versions}, nil
 	}
 }

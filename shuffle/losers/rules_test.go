@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -179,6 +180,19 @@ func decideByMap(rule Rule, key Key, rows []*modelRow) (counts model.RowChanges)
 	return counts
 }
 
+// missedByMap counts the keys with a null whose rows are all deletes.
+func missedByMap(key Key, rows []*modelRow) int64 {
+	missed := map[string]bool{}
+	for _, r := range rows {
+		values := valuesOf(r.row, key.By, key)
+		k := fmt.Sprintf("%#v", values)
+		before, seen := missed[k]
+		missed[k] = (before || !seen) && r.deletes && slices.Contains(values, nil)
+	}
+	maps.DeleteFunc(missed, func(_ string, is bool) bool { return !is })
+	return int64(len(missed))
+}
+
 func (d *dataset) check(t *testing.T, got []Chunk) {
 	t.Helper()
 	if len(got) != len(d.rows) {
@@ -273,6 +287,9 @@ func TestAllRulesEqualAMap(t *testing.T) {
 			stored.check(t, got.Stored)
 			if got.Counts != want {
 				t.Errorf("got %+v, want %+v", got.Counts, want)
+			}
+			if n := missedByMap(key, append(stored.all(), added.all()...)); got.Missed.Rows != n {
+				t.Errorf("got %+v, want %d rows", got.Missed, n)
 			}
 		})
 	}

@@ -34,6 +34,8 @@ type scanParams struct {
 	NewestBy    []string `json:"newest_by,omitempty"`
 	EmptyIsNull []string `json:"empty_is_null,omitempty"`
 	WholeRows   bool     `json:"whole_rows,omitempty"`
+	// MarksPartial permits the mark partialDelete. A coordinator that does not set it would take that for no delete.
+	MarksPartial bool `json:"marks_partial,omitempty"`
 
 	// The remaining fields describe the new keys to a scan of stored rows. Each may be unknown.
 	Condition string `json:"condition,omitempty"`
@@ -46,6 +48,9 @@ type scanned struct {
 	Rows []int64 `json:"rows"` // of each unit
 	// Summaries describe the columns of the key in new rows.
 	Summaries []summary `json:"summaries,omitempty"`
+	// Versions describe the columns of the version, and NullInDeletes names those of the key in which a delete has null.
+	Versions      []Texts  `json:"versions,omitempty"`
+	NullInDeletes []string `json:"null_in_deletes,omitempty"`
 	// Null is set if the scan has ended at a key that is wholly null.
 	Null *nullKey `json:"null,omitempty"`
 	// Runs are those of an executor.
@@ -147,7 +152,7 @@ func (s *scanner) excludes(f files.Footer) bool {
 
 // scan adds the records of an item to out. first is the number of its first unit.
 func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int, out *scatter) (scanned, error) {
-	var result scanned
+	result := scanned{Versions: make([]Texts, len(s.version))}
 	key, version := newEncoder(s.key), newEncoder(s.version)
 	var summarizers []summarizer
 	if s.summarizes() {
@@ -169,9 +174,16 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 			result.Null = null
 			return errNullKey
 		}
+		if s.MarksPartial {
+			result.NullInDeletes = markPartial(deletes, key, result.NullInDeletes)
+		}
+		for i := range result.Versions {
+			result.Versions[i].addBatch(&version.columns[i])
+		}
 		row, err := s.scatter(ctx, key, version, deletes, firstRowOf(s.Side, first+unit)+rowID(position), out)
 		if errors.Is(err, errNullKey) {
-			result.Null = &nullKey{Unit: unit, Position: position + int64(row), Delete: deletes != nil && deletes[row] == 1}
+			result.Null = &nullKey{Unit: unit, Position: position + int64(row)}
+			result.Null.Delete = deletes != nil && deletes[row] != noDelete
 		}
 		for i := range summarizers {
 			summarizers[i].addBatch(&key.columns[i])

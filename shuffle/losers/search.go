@@ -38,6 +38,9 @@ type Search struct {
 	mu        sync.Mutex // guards the following fields while items run
 	runs      []run      // of executors
 	summaries []summarizer
+	versions  []Texts
+	// nullInDeletes can have a name several times.
+	nullInDeletes []string
 }
 
 // Begin returns a search without rows. The caller must call Close.
@@ -45,7 +48,8 @@ func Begin(o Options, k Key, r Rule) *Search {
 	if r == Listed {
 		k.NewestBy = nil
 	}
-	return &Search{o: o.withDefaults(), key: k, rule: r, store: &store{area: o.Area}}
+	return &Search{o: o.withDefaults(), key: k, rule: r, store: &store{area: o.Area},
+		versions: make([]Texts, len(k.NewestBy))}
 }
 
 // AddNew reads the keys of new rows. With the rule Listed, its failures contain no values of the rows.
@@ -154,7 +158,7 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 	}
 	p.Rule, p.Hashing = s.rule, s.hashing
 	p.By, p.EmptyIsNull = s.key.By, s.key.EmptyIsNull
-	p.WholeRows = s.key.WholeRows
+	p.WholeRows, p.MarksPartial = s.key.WholeRows, true
 	sc, err := newScanner(s.o.FS, r.Conf, p)
 	if err != nil {
 		return nil, err
@@ -262,6 +266,10 @@ func (s *Search) scanItem(ctx context.Context, sc *scanner, item model.Split, fi
 	for i := range found.Summaries {
 		s.summaries[i].merge(found.Summaries[i])
 	}
+	for i := range found.Versions {
+		s.versions[i].merge(found.Versions[i], sc.Side)
+	}
+	s.nullInDeletes = append(s.nullInDeletes, found.NullInDeletes...)
 	return found, err
 }
 

@@ -18,8 +18,9 @@ type entry struct {
 	version, versionBytes, versionRoom uint32
 	// stored reports that a stored row has the key, and tied that several rows have the version.
 	stored, tied bool
-	// deletes reports that the best row is a delete.
-	deletes bool
+	// mark is that of the best row. hasRow reports that any row of the key is no delete.
+	mark   byte
+	hasRow bool
 }
 
 const (
@@ -58,10 +59,10 @@ func (t *table) find(hash uint64, key []byte) (e *entry, cell int) {
 }
 
 // insert adds a key in the cell that find has returned.
-func (t *table) insert(cell int, hash uint64, id rowID, key, version []byte, deletes bool) {
+func (t *table) insert(cell int, hash uint64, id rowID, key, version []byte, mark byte) {
 	at := uint32(len(t.data))
 	t.entries = append(t.entries, entry{id: id, key: at, keyBytes: uint32(len(key)), version: at + uint32(len(key)),
-		versionBytes: uint32(len(version)), versionRoom: uint32(len(version)), deletes: deletes})
+		versionBytes: uint32(len(version)), versionRoom: uint32(len(version)), mark: mark, hasRow: mark == noDelete})
 	t.data = append(append(t.data, key...), version...)
 	t.cells[cell] = hash<<32 | uint64(len(t.entries))
 	if 2*len(t.entries) > len(t.cells) {

@@ -46,7 +46,7 @@ func (u Unit) losesValue(position int64, v *vector.Vector) bool {
 		if len(v.Rep) == 0 || v.Rep[slot] == 0 {
 			position++
 		}
-		if v.Present(slot) && u.Lost != nil && u.Lost.Contains(uint32(position)) {
+		if v.Present(slot) && u.loses(position) {
 			return true
 		}
 	}

@@ -34,6 +34,7 @@ type Columns struct {
 	reading     *schema.Schema       // Schema, followed by hidden; nil without the options select and where
 	hidden      []string             // the columns that are read, but not written
 	marked      bool                 // the input has a column that marks deletes
+	misspelled  *Misspelling         // see Schema.Misspelled
 	lacking     []string             // the columns that the options name and the input lacks; they are null
 	replacing   []string             // the TimeParts that replace one of hidden
 	directories []existing.Partition // how each partition column fits the directories of the dataset

@@ -63,7 +63,8 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	c := &completion{Options: o, own: own, out: Schema{
 		Input: own.Input, Columns: own.Schema,
 		Hidden: own.hidden, Directories: own.directories, Notes: slices.Clone(own.notes), reading: own.reading,
-		TimeParts: own.TimeParts, Declared: own.Declared, asked: declared.AskedBy(o.Job.Spec()), marked: own.marked}}
+		TimeParts: own.TimeParts, Declared: own.Declared, asked: declared.AskedBy(o.Job.Spec()), marked: own.marked,
+		Misspelled: own.misspelled}}
 	if fit != nil {
 		if err := c.takeFit(fit); err != nil {
 			return nil, err

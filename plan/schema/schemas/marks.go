@@ -3,6 +3,7 @@ package schemas
 import (
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -36,8 +37,25 @@ func (b *builder) findMarks() ([]string, error) {
 		}
 		b.warn(model.CodeUnusedOption, "delete_where: the input has no column %q, so none of its rows is a delete: %s",
 			marks[0], hint)
+		b.out.misspelled = misspelledMark(marks, lists.Without(parquet.ColumnNames(all), b.out.lacking))
 	}
 	return nil, nil
+}
+
+// Misspelling is a name in an option, and the column that it probably stands for.
+type Misspelling struct{ Name, Near string }
+
+// minMisspelled is the length from which a similar name is unlikely to be chance: op is near to ip and to open.
+const minMisspelled = 5
+
+// misspelledMark returns the first of some unknown marks that resembles a column; nil if none does.
+func misspelledMark(marks, columns []string) *Misspelling {
+	for _, name := range marks {
+		if near, ok := nearest.Of(name, columns); ok && utf8.RuneCountInString(name) >= minMisspelled {
+			return &Misspelling{Name: name, Near: near}
+		}
+	}
+	return nil
 }
 
 // feedColumns returns the columns of the dataset that the job needs, and that a file of deletes may lack.

@@ -53,6 +53,8 @@ type Schema struct {
 	Table *Table
 	// Declared has the units of numbers and the branches of unions, which Columns does not show.
 	Declared Declared
+	// Misspelled is set if no file has a column of the condition for deletes, and one has a similar column.
+	Misspelled *Misspelling
 	// Notes are lines for the user.
 	Notes model.Notes
 
