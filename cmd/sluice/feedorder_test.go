@@ -60,7 +60,8 @@ func TestALoadComesBeforeItsChanges(t *testing.T) {
 func TestAnUnchangedExportGetsNoWarning(t *testing.T) {
 	testpart.Only(t, "gate")
 	const export = `{"id":1,"city":"Graz","tags":["a"]}` + "\n" + `{"id":2,"city":"Linz","tags":[]}` + "\n"
-	for _, options := range []string{"", "--partition-by city --file-name-column file", "--format delta --where 'id > 0'"} {
+	for _, options := range []string{"", "--partition-by city --file-name-column file",
+		"--format delta --where 'id > 0'"} {
 		s := newScene(t, "", "")
 		job := "repartition zone --out mart --new --settle 0s --mode upsert --unique-by id " + options
 		s.write("zone/1.json", export)

@@ -17,8 +17,8 @@ import (
 
 // This file finds the files of a change feed that lack the marks, which are the columns of the condition for deletes.
 
-// examineMarks sets Loads, LikeLoads and the unmarked files of Deletes, and returns warnings. bound is the condition for
-// deletes; nil if no file has a mark.
+// examineMarks sets Loads, LikeLoads and the unmarked files of Deletes, and returns warnings. bound is the condition
+// for deletes; nil if no file has a mark.
 func (s *Survey) examineMarks(ctx context.Context, r *Request, bound *filter.Filter) (model.Notes, error) {
 	if s.Job.DeleteWhere == "" {
 		return nil, nil

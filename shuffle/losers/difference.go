@@ -42,7 +42,8 @@ func (u Unit) loses(position int64) bool { return u.Lost != nil && u.Lost.Contai
 
 // Difference compares two results for some rows, each with an element for each chunk. It returns the sum of the hashes
 // of the rows that only a keeps, less that of the rows that only b keeps. So if the differences of the new and of the
-// stored rows add up to 0, both results give a dataset the same values in the columns of k.By. It reads in this process.
+// stored rows add up to 0, both results give a dataset the same values in the columns of k.By. It reads in this
+// process.
 func Difference(ctx context.Context, o Options, rows Rows, k Key, a, b []Chunk) (uint64, error) {
 	if len(rows.Chunks) == 0 {
 		return 0, nil
