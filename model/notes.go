@@ -96,11 +96,12 @@ func NotesOf(lines []string, details Notes) Notes {
 	})
 }
 
-// ShortNotes keeps notes small enough for a journal entry: long ones are cut, and a last one counts those above
-// MaxNotes.
+// ShortNotes keeps notes small enough for a journal entry: equal ones become one, long ones are cut, and a last one
+// counts those above MaxNotes.
 func ShortNotes(notes Notes) Notes {
 	var out Notes
-	for _, n := range notes[:min(len(notes), MaxNotes)] {
+	kept, more := notes.fairShare()
+	for _, n := range kept {
 		if len(n.Text) > maxNoteBytes {
 			end := maxNoteBytes
 			for end > 0 && !utf8.RuneStart(n.Text[end]) {
@@ -113,10 +114,31 @@ func ShortNotes(notes Notes) Notes {
 		}
 		out = append(out, n)
 	}
-	if more := len(notes) - MaxNotes; more > 0 {
+	if more > 0 {
 		out = append(out, CodeMoreNotes.Notef("%d more notes are left out", more))
 	}
 	return out
+}
+
+// fairShare returns at most MaxNotes different notes in their order, and the number of the others. Those that go are
+// the last ones of the most frequent kinds, so that a note for each file cannot push out the only one of another kind.
+func (ns Notes) fairShare() (kept Notes, more int) {
+	seen, counts := map[Note]bool{}, map[Note]int{}
+	var ranks []int // of each note, among those of its kind
+	for _, n := range ns {
+		if kind := (Note{Code: n.Code, Severity: n.Severity}); !seen[n] {
+			seen[n] = true
+			kept, ranks = append(kept, n), append(ranks, counts[kind])
+			counts[kind]++
+		}
+	}
+	if len(kept) <= MaxNotes {
+		return kept, 0
+	}
+	order := lists.Indexes(len(kept))
+	slices.SortStableFunc(order, func(a, b int) int { return ranks[a] - ranks[b] })
+	chosen := slices.Sorted(slices.Values(order[:MaxNotes]))
+	return lists.Of(chosen, func(i int) Note { return kept[i] }), len(kept) - MaxNotes
 }
 
 // AllNotes returns the notes of the receipt with their codes, also if an older release has written it.

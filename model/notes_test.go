@@ -57,10 +57,29 @@ func TestAWrappedFailureKeepsItsCode(t *testing.T) {
 
 func TestShortNotesHaveNoPartOfACommand(t *testing.T) {
 	long := strings.Repeat("ä", maxNoteBytes)
-	got := ShortNotes(slices.Repeat(Notes{CodeKey.Warning(long).Proposing(long)}, MaxNotes+2))
+	var notes Notes
+	for i := range MaxNotes + 2 {
+		notes = append(notes, CodeKey.Warningf("%s%d", long, i).Proposing(long))
+	}
+	got := ShortNotes(notes)
 	want := append(slices.Repeat(Notes{CodeKey.Warning(long[:maxNoteBytes] + "...")}, MaxNotes),
 		CodeMoreNotes.Note("2 more notes are left out"))
 	if !slices.Equal(got, want) {
 		t.Errorf("got %d notes from %#v to %#v", len(got), got[0], got[len(got)-1])
+	}
+}
+
+func TestManyNotesPushOutNoOtherKind(t *testing.T) {
+	each, matters := CodeTextDialect.Note("no header"), CodeInferredType.Note("qty is text")
+	if got := ShortNotes(append(slices.Repeat(Notes{each}, 150), matters)); !slices.Equal(got, Notes{each, matters}) {
+		t.Errorf("got %q, want each note once", got)
+	}
+	var notes Notes
+	for i := range 150 {
+		notes = append(notes, CodeTextDialect.Notef("file %d", i))
+	}
+	want := slices.Concat(notes[:MaxNotes-1], Notes{matters, CodeMoreNotes.Note("51 more notes are left out")})
+	if got := ShortNotes(append(notes, matters)); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

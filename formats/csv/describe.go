@@ -30,11 +30,21 @@ func (l *layouts) add(file string, s *sample) {
 	if l.byText == nil {
 		l.byText = map[string]*layoutGroup{}
 	}
-	if l.byText[text] == nil {
-		l.byText[text] = &layoutGroup{text: text, first: file}
-		l.groups = append(l.groups, l.byText[text])
+	key := strings.Join(s.withoutValues().words(), ", ")
+	if l.byText[key] == nil {
+		l.byText[key] = &layoutGroup{text: text, first: file}
+		l.groups = append(l.groups, l.byText[key])
 	}
-	l.byText[text].files++
+	l.byText[key].files++
+}
+
+// withoutValues returns a sample without the values that its words quote, which differ from file to file.
+func (s sample) withoutValues() *sample {
+	s.dataExample = ""
+	if s.layout.total != "" {
+		s.layout.total = "total"
+	}
+	return &s
 }
 
 // describe returns one line for each layout.
