@@ -342,6 +342,10 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 	if s.Nulls == s.Rows {
 		return false, false
 	}
+	low, high := n.test.key(s.Min), n.test.key(s.Max)
+	if low != nil && high != nil && bytes.Compare(low, high) > 0 {
+		return true, true // the writer has compared the values in another order
+	}
 	if n.kind == kindLike {
 		return n.like.between(s.Min, s.Max)
 	}
@@ -355,7 +359,6 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 	if len(n.test.numbers) > 0 {
 		return true, true // bounds of texts are no bounds of numbers
 	}
-	low, high := n.test.key(s.Min), n.test.key(s.Max)
 	if n.test.floating && !s.NoNaN {
 		high = nil
 	}

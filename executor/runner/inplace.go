@@ -132,7 +132,8 @@ func (r *attempt) stored(want *schema.Schema, target *filemeta.Target,
 	return parts, row == 0 || wholeFile, nil
 }
 
-// asStored reports whether the columns of a file have the names, types and values of those that are wanted.
+// asStored reports whether the columns of a file have the names, types and values of those that are wanted, and no
+// wrong bounds, by which DuckDB would skip rows.
 func asStored(f *parquet.File, want *schema.Schema, target *filemeta.Target, relPath string) (bool, error) {
 	for i := range want.Root().NumFields() {
 		column := want.Root().Field(i)
@@ -148,7 +149,7 @@ func asStored(f *parquet.File, want *schema.Schema, target *filemeta.Target, rel
 	}
 	target.Convert(as)
 	for leaf := range as.NumLeaves() {
-		if _, stored := as.AsStored(leaf); !stored {
+		if source, stored := as.AsStored(leaf); !stored || f.StatesWrongBounds(source) {
 			return false, nil
 		}
 	}

@@ -66,7 +66,7 @@ func (f *File) checkRowGroup(i int) error {
 	}
 	g := RowGroup{Rows: rg.rows, Leaves: make([]LeafInfo, sc.NumColumns())}
 	for j := range rg.chunks {
-		info, err := f.checkChunk(rg.rows, sc.Column(j), &rg.chunks[j])
+		info, err := f.checkChunk(rg.rows, j, &rg.chunks[j])
 		if err != nil {
 			return fmt.Errorf("column %s: %w", sc.Column(j).Path(), err)
 		}
@@ -82,7 +82,8 @@ func (f *File) checkRowGroup(i int) error {
 }
 
 // checkChunk checks one column chunk against its row group, its leaf and the file.
-func (f *File) checkChunk(rows int64, leaf *schema.Column, k *storedChunk) (LeafInfo, error) {
+func (f *File) checkChunk(rows int64, index int, k *storedChunk) (LeafInfo, error) {
+	leaf, rule := f.meta.schema.Column(index), &f.meta.rules[index]
 	switch {
 	case k.encrypted:
 		return LeafInfo{}, errEncrypted
@@ -118,11 +119,12 @@ func (f *File) checkChunk(rows int64, leaf *schema.Column, k *storedChunk) (Leaf
 		info.DictBytes = k.data - start
 		info.AllDict = k.allDictionary()
 	}
-	if k.min != nil && k.max != nil && maybeFloating(leaf) {
-		if order := page.OrderOf(leaf); order.Floating() {
-			k.min, k.max = order.Numbers(k.min, k.max)
-			info.NoNaN = k.nans == 0
-		}
+	if k.min != nil && k.max != nil && rule.order.Floating() {
+		k.min, k.max = rule.order.Numbers(k.min, k.max)
+		info.NoNaN = k.nans == 0
+	}
+	if rule.rejects(k.min, k.max) {
+		k.statistics = statistics{rejected: true, nulls: k.nulls, nans: k.nans}
 	}
 	info.Min = k.min
 	info.Max = k.max
@@ -132,18 +134,6 @@ func (f *File) checkChunk(rows int64, leaf *schema.Column, k *storedChunk) (Leaf
 		info.NullCount = k.nulls
 	}
 	return info, nil
-}
-
-// maybeFloating is a cheaper page.Order.Floating, which is also true for some other leaves. It runs for every column
-// chunk of every file.
-func maybeFloating(leaf *schema.Column) bool {
-	switch leaf.PhysicalType() {
-	case parquet.Types.Float, parquet.Types.Double:
-		return true
-	case parquet.Types.FixedLenByteArray:
-		return leaf.TypeLength() == 2
-	}
-	return false
 }
 
 // checkRange checks that the chunk is between the magic bytes and the footer, and returns its start.

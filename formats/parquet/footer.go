@@ -109,8 +109,9 @@ type head struct {
 	createdBy  string
 	sorting    []SortingColumn // the value of SortingKey, which keyValue lacks
 	quirks     page.Quirks
-	ordered    bool // the footer has ColumnOrders, without which bounds have no meaning
-	padded     bool // column chunks may be longer than their metadata states (PARQUET-816)
+	rules      []boundsRule // of each leaf
+	ordered    bool         // the footer has ColumnOrders, without which bounds have no meaning
+	padded     bool         // column chunks may be longer than their metadata states (PARQUET-816)
 }
 
 // truthfulArrow is the first version of Arrow that marks compressed pages of version 2 as compressed (ARROW-17100).
@@ -157,6 +158,7 @@ func parseHead(b []byte, types []annotation) (_ *head, err error) {
 	return &head{
 		schema: sc, keyValue: keyValue, sorting: sorting, simplified: simplified(sc, types), createdBy: md.GetCreatedBy(),
 		quirks:  page.Quirks{LowBitsFirst: writer.App == "impala", DeniedCodec: writer.LessThan(truthfulArrow)},
+		rules:   boundsRules(sc, md.GetCreatedBy()),
 		ordered: len(md.ColumnOrders) > 0,
 		padded:  writer.LessThan(metadata.Parquet816FixedVersion),
 	}, nil

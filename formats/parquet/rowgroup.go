@@ -42,6 +42,7 @@ type statistics struct {
 	min, max           []byte // nil: not stored
 	minExact, maxExact bool   // the writer reports that the bound is a value of the chunk
 	minCut, maxCut     bool   // the writer reports that the bound was shortened
+	rejected           bool   // min and max were removed, because they may be wrong
 	nulls              int64  // -1: not stored
 	nans               int64  // -1: not stored
 }

@@ -214,6 +214,9 @@ func (f *File) bounds(rg, leaf int, lo, hi []byte) Bounds {
 		}
 	}
 	stats := &f.meta.groups[rg].chunks[leaf].statistics
+	if stats.rejected || f.meta.rules[leaf].rejects(lo, hi) { // the same code has compared the values of the pages
+		return Bounds{}
+	}
 	inexactText := width == 0 && (!info.MinExact || !info.MaxExact)
 	return Bounds{Min: lo, Max: hi, Loose: stats.minCut || stats.maxCut || inexactText}
 }

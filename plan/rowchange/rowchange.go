@@ -206,7 +206,11 @@ func (p *planner) findMatches(ctx context.Context, d dataset) (found stored, _ *
 	if err := p.compareAsSpark(where, columns, &found); err != nil {
 		return found, nil, err
 	}
-	result, err := losers.Matches(ctx, p.Options, found.rows())
+	rows := found.rows()
+	if rows.Proven, err = d.proven(where); err != nil {
+		return found, nil, err
+	}
+	result, err := losers.Matches(ctx, p.Options, rows)
 	return found, result, err
 }
 

@@ -23,6 +23,8 @@ import (
 type Rows struct {
 	Conf   *model.JobConf
 	Chunks []model.SplitChunk
+	// Proven is true for the paths of files in which, by the statistics of their table, all rows match Conf.Where.
+	Proven map[string]bool
 }
 
 // Options are the resources of this process.

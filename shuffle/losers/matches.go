@@ -19,7 +19,20 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-var matchTask = inspect.Task[venue, matched]{Name: "match_rows", Run: matchOnExecutor}
+var matchTask = inspect.Task[matchQuestion, matched]{Name: "match_rows", Run: matchOnExecutor}
+
+// matchQuestion is the question for an item.
+type matchQuestion struct {
+	venue
+	// Proven are the paths of the item that are in Rows.Proven.
+	Proven []string `json:"proven,omitempty"`
+}
+
+// provenIn returns the paths of some chunks that are in Proven.
+func (r *Rows) provenIn(chunks []model.SplitChunk) []string {
+	paths := lists.Of(chunks, func(c model.SplitChunk) string { return c.Path })
+	return slices.DeleteFunc(paths, func(path string) bool { return !r.Proven[path] })
+}
 
 // matched is the answer for an item.
 type matched struct {
@@ -29,7 +42,8 @@ type matched struct {
 }
 
 // Matches finds the rows for which stored.Conf.Where is true. Their positions are those without this condition. A row
-// group is not read if its statistics exclude all rows, or if constants or exact bounds prove that all match.
+// group is not read if its statistics exclude all rows. Wrong bounds in a footer must not remove rows, so these go
+// unread only if constants prove that all match, or if exact bounds confirm stored.Proven.
 func Matches(ctx context.Context, o Options, stored Rows) (*Result, error) {
 	o = o.withDefaults()
 	m, err := newMatcher(o.FS, stored.Conf, o.MemoryBytes/4/int64(o.Threads))
@@ -51,13 +65,14 @@ func Matches(ctx context.Context, o Options, stored Rows) (*Result, error) {
 	var size, removed atomic.Int64
 	err = parallel.Each(ctx, o.running(asked), len(items), func(i int) error {
 		var answer *matched
+		proven := stored.provenIn(items[i].Chunks)
 		if asked {
-			answer = matchTask.Ask(ctx, stored.Conf, items[i].Split, &v)
+			answer = matchTask.Ask(ctx, stored.Conf, items[i].Split, &matchQuestion{venue: v, Proven: proven})
 		}
 		return local.take(ctx, func(bool) (err error) {
 			own, ok := answer.units(ctx, s)
 			if !ok {
-				own, err = m.match(ctx, items[i].Chunks)
+				own, err = m.match(ctx, items[i].Chunks, proven)
 			}
 			copy(units[items[i].first:], own)
 			for _, u := range own {
@@ -114,11 +129,15 @@ func newMatcher(fsys vfs.FS, conf *model.JobConf, memoryBytes int64) (*matcher, 
 }
 
 // match returns the units of an item.
-func (m *matcher) match(ctx context.Context, chunks []model.SplitChunk) ([]Unit, error) {
+func (m *matcher) match(ctx context.Context, chunks []model.SplitChunk, proven []string) ([]Unit, error) {
 	units := make([]Unit, allUnits(chunks))
 	r := reader{fs: m.fs, conf: m.conf, memoryBytes: m.memoryBytes, leaves: m.where.Leaves(), fetched: m.where.Leaves()}
 	r.skips = func(unit int, f files.Footer) bool {
-		if f.Rows() < maxUnitRows && m.where.TakesAll(lists.Of(m.where.Leaves(), f.ExactStats)) {
+		trusted := f.ConstantStats
+		if slices.Contains(proven, f.Path) {
+			trusted = f.ExactStats
+		}
+		if f.Rows() < maxUnitRows && m.where.TakesAll(lists.Of(m.where.Leaves(), trusted)) {
 			units[unit].Lost = roaring.New()
 			units[unit].Lost.AddRange(0, uint64(f.Rows()))
 			return true
@@ -150,12 +169,12 @@ func (m *matcher) match(ctx context.Context, chunks []model.SplitChunk) ([]Unit,
 }
 
 func matchOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split,
-	v *venue) (answer matched, err error) {
+	v *matchQuestion) (answer matched, err error) {
 	m, err := newMatcher(fsys, conf, v.MemoryBytes/2)
 	if err != nil {
 		return answer, err
 	}
-	units, err := m.match(ctx, item.Chunks)
+	units, err := m.match(ctx, item.Chunks, v.Proven)
 	out := v.store(fsys).pack(ctx, v.InlineBytes)
 	for i, u := range units {
 		answer.Rows = append(answer.Rows, u.Rows)

@@ -76,6 +76,7 @@ func TestOnlyExactBoundsProveThatAllRowsMatch(t *testing.T) {
 		day := arrow.Field{Name: "day", Type: arrow.PrimitiveTypes.Int64, Nullable: true}
 		r.Conf = writeGroups(t, must(testSchema.AddField(4, day)), 0, false, nil).Conf
 		r.Conf.Where, r.Chunks[0].RelPath = c.where, "day=7/rows.parquet"
+		r.Proven = map[string]bool{r.Chunks[0].Path: true}
 		damage(r, 0)
 		got, err := Matches(t.Context(), Options{FS: vfs.OS}, r)
 		if !c.unread {
@@ -83,6 +84,22 @@ func TestOnlyExactBoundsProveThatAllRowsMatch(t *testing.T) {
 		} else if err != nil || got.Counts.Removed != c.lost || got.Stored[0].Units[0].Rows != 100 {
 			t.Errorf("%s: got %+v, %v", c.where, got, err)
 		}
+	}
+}
+
+func TestAFooterAloneRemovesNoRows(t *testing.T) {
+	r := writeRows(t, false, ids(0, 100))
+	day := arrow.Field{Name: "day", Type: arrow.PrimitiveTypes.Int64, Nullable: true}
+	r.Conf = writeGroups(t, must(testSchema.AddField(4, day)), 0, false, nil).Conf
+	r.Chunks[0].RelPath = "day=7/rows.parquet"
+	damage(r, 0)
+	for _, r.Conf.Where = range []string{"id < 100", "tag is null", "day = 7 and id < 100"} {
+		_, err := Matches(t.Context(), Options{FS: vfs.OS}, r)
+		wantFailure(t, err, model.ReasonInput, r.Chunks[0].Path)
+	}
+	r.Conf.Where = "day = 7"
+	if got, err := Matches(t.Context(), Options{FS: vfs.OS}, r); err != nil || got.Counts.Removed != 100 {
+		t.Errorf("by its partition: got %+v, %v", got, err)
 	}
 }
 

@@ -22,7 +22,7 @@ var unknown = filter.Stats{Nulls: -1, Rows: math.MaxInt64}
 // WithRows selects the files that may have a row for a condition.
 func WithRows(where *filter.Expr) table.Selector {
 	return func(s *table.Snapshot) (table.Selection, error) {
-		holds, err := statsTest(s, where, s.Fields)
+		holds, err := statsTest(s, where, s.Fields, (*filter.Filter).MayTake)
 		needs := func(f *table.File) bool {
 			partition := rangeOf(f)
 			return holds(func(leaf *table.Field) filter.Stats {
@@ -86,7 +86,7 @@ func partitionsTest(s *table.Snapshot, where string) (func(table.PartitionRange)
 			return nil, notPartitionColumn(name, columns)
 		}
 	}
-	holds, err := statsTest(s, expr, columns)
+	holds, err := statsTest(s, expr, columns, (*filter.Filter).MayTake)
 	return func(r table.PartitionRange) bool {
 		return holds(func(column *table.Field) filter.Stats {
 			if column.ID != 0 {
@@ -136,8 +136,9 @@ func notPartitionColumn(name string, columns []table.Field) error {
 // statsOfLeaf returns what is known about the values of a leaf in some rows.
 type statsOfLeaf func(*table.Field) filter.Stats
 
-// statsTest returns the test whether a condition on some fields can hold for rows with some statistics.
-func statsTest(s *table.Snapshot, where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool, error) {
+// statsTest returns the test that asks a question about a condition on some fields, for rows with some statistics.
+func statsTest(s *table.Snapshot, where *filter.Expr, fields []table.Field,
+	question func(*filter.Filter, []filter.Stats) bool) (func(statsOfLeaf) bool, error) {
 	sc, err := tableschema.Job(fields)
 	if err != nil {
 		return nil, err
@@ -157,7 +158,7 @@ func statsTest(s *table.Snapshot, where *filter.Expr, fields []table.Field) (fun
 		for i, leaf := range used {
 			stats[i] = statsOf(leaves[leaf])
 		}
-		return bound.MayTake(stats)
+		return question(bound, stats)
 	}, nil
 }
 
@@ -193,7 +194,7 @@ func ofFile(s *table.Snapshot, f *table.File, leaf *table.Field) filter.Stats {
 	if _, path := table.Find(s.Fields, leaf.ID); len(path) > 1 {
 		stats.Nulls = -1
 	}
-	if leaf.Type.Kind != table.UUID { // writers differ in its order
+	if trustsBounds(leaf.Type, f) {
 		stats.Min, stats.Max = plain(leaf.Type, recorded.Lower), plain(leaf.Type, recorded.Upper)
 	}
 	return stats

@@ -40,6 +40,15 @@ func (f Footer) FirstRow() (position int64, ok bool) {
 // Stats returns the statistics of a leaf.
 func (f Footer) Stats(leaf int) filter.Stats { return f.group.Stats(leaf) }
 
+// ConstantStats returns the statistics of a leaf that the file does not store, such as the value of a partition. For
+// other leaves the result states nothing.
+func (f Footer) ConstantStats(leaf int) filter.Stats {
+	if f.group.file.Source(leaf) >= 0 {
+		return filter.Stats{Nulls: -1, Rows: f.Rows()}
+	}
+	return f.Stats(leaf)
+}
+
 // ExactStats returns the statistics of a leaf if it is a constant, such as the value of a partition, or has exact
 // bounds without nulls and NaN. Otherwise the result states nothing.
 func (f Footer) ExactStats(leaf int) filter.Stats {
