@@ -22,6 +22,16 @@ type Forms struct {
 	Declared map[string]Declaration `json:"declared,omitempty"`
 	// Types are the values of the option type that have converted numbers or text to times. Later jobs use them, too.
 	Types []string `json:"types,omitempty"`
+	// Exports are the CSV files that have shown a backslash as their escape, the latest ones last.
+	Exports []Export `json:"exports,omitempty"`
+}
+
+// Export describes CSV files with the same delimiter whose names differ only in digits.
+type Export struct {
+	// Name is a hash of what they have in common.
+	Name string `json:"name"`
+	// Unquoted states that the backslash is an escape outside quotes, too.
+	Unquoted bool `json:"unquoted,omitempty"`
 }
 
 // The values of Forms.Header.

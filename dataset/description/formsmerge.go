@@ -19,6 +19,7 @@ func MergeForms(base, own, other model.Forms) (merged model.Forms, ok bool) {
 		OpenRows: pick(&ok, base.OpenRows, own.OpenRows, other.OpenRows),
 		Given:    pick(&ok, base.Given, own.Given, other.Given),
 		Types:    pick(&ok, base.Types, own.Types, other.Types),
+		Exports:  pick(&ok, base.Exports, own.Exports, other.Exports),
 		Declared: pickEach(&ok, base.Declared, own.Declared, other.Declared),
 	}
 	before := byName(base.Columns)

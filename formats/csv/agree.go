@@ -30,15 +30,45 @@ type overview struct {
 	varies bool
 	// with and without are the first files with and without a header. example is the dataExample of the latter.
 	with, without, example string
-	ambiguity              error // of the first ambiguous file
+	ambiguity              error  // of the first ambiguous file
+	parts                  []part // of each file
+	// exports are the escapes that later jobs need to know.
+	exports []model.Export
 }
 
-// observe returns what all files prove about their values. Samples that differ from the leading one are read again,
-// with its columns as Options.Known. A file that is still ambiguous then is refused.
-func observe(ctx context.Context, samples *textinfer.Samples[sample], o Options) (*textinfer.Reading, error) {
+// survey passes over all samples.
+func survey(ctx context.Context, samples *textinfer.Samples[sample], o Options) (*overview, error) {
 	v := &overview{options: o, reading: newReading(o, samples.Limits)}
-	err := samples.Each(ctx, v.add)
-	if lead := v.lead; err == nil && lead != nil && v.varies {
+	return v, samples.Each(ctx, v.add)
+}
+
+// surveyExports is survey for files that are read with the escapes of their exports.
+func surveyExports(ctx context.Context, files []record.Source, o Options,
+	l textinfer.Limits) (*textinfer.Samples[sample], *overview, error) {
+	samples := newSamples(files, o, l)
+	v, err := survey(ctx, samples, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	exports, differs, err := sharedEscapes(ctx, files, v.parts, o, l)
+	if err == nil && differs {
+		l.Shared = exports
+		samples = newSamples(files, o, l)
+		v, err = survey(ctx, samples, o)
+	}
+	v.exports = exports[max(len(exports)-maxExports, 0):]
+	return samples, v, err
+}
+
+// observe returns the samples of files, and what they prove about their values. Samples that differ from the leading
+// one are read again, with its columns as Options.Known. A file that is still ambiguous then is refused.
+func observe(ctx context.Context, files []record.Source, o Options,
+	l textinfer.Limits) (*textinfer.Samples[sample], *overview, error) {
+	samples, v, err := surveyExports(ctx, files, o, l)
+	if err != nil {
+		return nil, nil, err
+	}
+	if lead := v.lead; lead != nil && v.varies {
 		// A numeric name is no evidence: the first row of a file without a header can have that number by chance.
 		names := slices.DeleteFunc(slices.Clone(lead.names), func(n string) bool { return kindOf([]byte(n)) == kindNumber })
 		led := o
@@ -49,19 +79,20 @@ func observe(ctx context.Context, samples *textinfer.Samples[sample], o Options)
 			}
 			return takeSample(ctx, src, led, samples.Limits)
 		}
-		v = &overview{options: o, reading: newReading(o, samples.Limits)}
-		err = samples.Each(ctx, v.add)
-	}
-	if err != nil {
-		return nil, err
+		exports := v.exports
+		if v, err = survey(ctx, samples, o); err != nil {
+			return nil, nil, err
+		}
+		v.exports = exports
 	}
 	v.reading.Conclude()
-	return v.reading, v.refusal()
+	return samples, v, v.refusal()
 }
 
 // add adds the sample of the next file.
 func (v *overview) add(file string, s *sample) error {
 	s.options = v.options
+	v.parts = append(v.parts, s.part)
 	if s.ambiguity != nil {
 		if v.ambiguity == nil {
 			v.ambiguity = record.InputFailure(file, s.ambiguity)

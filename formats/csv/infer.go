@@ -26,17 +26,22 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 		return textinfer.Result{}, model.Failf(model.ReasonUser, "csv: %w", err)
 	}
 	picked, l := l.Share(files)
-	samples := &textinfer.Samples[sample]{Files: picked, Limits: l, Room: keptBytes,
-		Read: func(ctx context.Context, src record.Source) (*sample, error) { return takeSample(ctx, src, o, l) }}
-	reading, err := observe(ctx, samples, o)
+	samples, seen, err := observe(ctx, picked, o, l)
 	if err != nil {
 		return textinfer.Result{}, err
 	}
-	j := newJoiner(o, reading, len(picked) == len(files), l.DialectOnly)
+	j := newJoiner(o, seen.reading, len(picked) == len(files), l.DialectOnly)
 	if err := samples.Each(ctx, j.add); err != nil {
 		return textinfer.Result{}, err
 	}
-	return j.result(picked)
+	out, err := j.result(picked)
+	out.Forms.Exports = seen.exports
+	return out, err
+}
+
+func newSamples(files []record.Source, o Options, l textinfer.Limits) *textinfer.Samples[sample] {
+	return &textinfer.Samples[sample]{Files: files, Limits: l, Room: keptBytes,
+		Read: func(ctx context.Context, src record.Source) (*sample, error) { return takeSample(ctx, src, o, l) }}
 }
 
 // keptBytes limits the samples that wait until all files have shown how they write their values. It suffices for about
@@ -71,6 +76,7 @@ type sample struct {
 	delimiterOfName string // the delimiter that the name of the file states
 	otherDelimiter  string // the delimiter of a file that lacks the one of the options
 	layout          layout
+	part            part
 	found           charset.Found
 	dialect         model.Dialect
 	names           []string        // nil for a file without text
@@ -92,9 +98,6 @@ type sample struct {
 
 // read reads the sample.
 func (s *sample) read(ctx context.Context, src record.Source) error {
-	if s.options.Delimiter == "" {
-		s.delimiterOfName = DelimiterOf(src.Name)
-	}
 	src, err := src.WithHead(min(sniffBytes, s.limits.Bytes+headerBytes))
 	if err != nil {
 		return err
@@ -135,11 +138,8 @@ func (s *sample) recode() bool {
 	return true
 }
 
-// collect reads the header and the records.
-func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
-	if s.options.Null == nil && s.dialect.Null == nil {
-		s.dialect.Null = s.limits.Feed.Known.Given.CSVNull
-	}
+// settings returns those with which the records of the sample are read.
+func (s *sample) settings(src record.Source) (*settings, error) {
 	o := s.options.With(&s.dialect)
 	if o.Delimiter == "" {
 		o.Delimiter = s.delimiterOfName
@@ -147,9 +147,21 @@ func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
 	o.Limits.ReadBytes = int(min(int64(o.Limits.WithDefaults().ReadBytes), max(headerBytes, s.limits.ReadBytes(src))))
 	set, err := o.check()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	set.OnBad = model.BadRecordSkip // a bad record is left to the policy
+	return set, nil
+}
+
+// collect reads the header and the records.
+func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
+	if s.options.Null == nil && s.dialect.Null == nil {
+		s.dialect.Null = s.limits.Feed.Known.Given.CSVNull
+	}
+	set, err := s.settings(src)
+	if err != nil {
+		return err
+	}
 	sc, err := scan(ctx, src, src.Whole(), set)
 	if err != nil {
 		return err
@@ -223,6 +235,9 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 
 // sniff finds the encoding and the layout.
 func (s *sample) sniff(src record.Source) error {
+	if s.options.Delimiter == "" {
+		s.delimiterOfName = DelimiterOf(src.Name)
+	}
 	codec, err := textfile.Detect(src)
 	if err != nil {
 		return err
@@ -266,11 +281,11 @@ func (s *sample) sniff(src record.Source) error {
 	if encoding != charset.UTF8 {
 		s.dialect.Encoding = encoding
 	}
-	return s.arrange(strings.TrimPrefix(string(cs.Decode(b)), "\ufeff"), whole)
+	return s.arrange(src.Name, strings.TrimPrefix(string(cs.Decode(b)), "\ufeff"), whole)
 }
 
-// arrange finds the layout of a text in UTF-8.
-func (s *sample) arrange(text string, whole bool) error {
+// arrange finds the layout of the text of a file in UTF-8.
+func (s *sample) arrange(file, text string, whole bool) error {
 	o := s.options
 	if line, _, _ := strings.Cut(text, "\n"); strings.HasPrefix(line, `{"`) && !o.Header && !o.NoHeader &&
 		json.Valid([]byte(line)) {
@@ -286,7 +301,7 @@ func (s *sample) arrange(text string, whole bool) error {
 	o.Delimiter = s.options.Delimiter
 	g := given{
 		delimiter: o.Delimiter != "", quote: o.Quote != "" || o.Escape != "", comment: o.Comment != "",
-		above: o.SkipLines > 0, header: o.Header, noHeader: o.NoHeader, trim: o.Trim != "",
+		above: o.SkipLines > 0, header: o.Header, noHeader: o.NoHeader, trim: o.Trim != "", namedQuote: o.Quote != "",
 		layout: layout{dialect: set.dialect, above: set.SkipLines, comment: set.comment},
 	}
 	d := &s.dialect
@@ -309,10 +324,21 @@ func (s *sample) arrange(text string, whole bool) error {
 		l = g.ofFields(names, rest, whole)
 	} else {
 		l = sniffKnown(text, whole, g, o.Known)
+		s.part = partOf(file, text, &l, g)
+		if g.shared = escapingOf(s.limits.Shared, s.part.export); g.shared > s.part.own {
+			l = sniffKnown(text, whole, g, o.Known)
+		}
 	}
 	if g.delimiter {
 		s.otherDelimiter = otherDelimiter(text, whole, g)
 	}
+	s.setLayout(l, set, g)
+	return nil
+}
+
+// setLayout sets the layout, and the parts of the dialect in which it differs from the settings of the options.
+func (s *sample) setLayout(l layout, set *settings, g given) {
+	o, d := &s.options, &s.dialect
 	s.layout = l
 	s.ambiguity = l.ambiguity
 	if l.delimiter == l.lineEnd() && o.Delimiter == "" {
@@ -320,7 +346,7 @@ func (s *sample) arrange(text string, whole bool) error {
 	} else if l.delimiter != set.delimiter {
 		d.Delimiter = string([]byte{l.delimiter})
 	}
-	if l.quote != set.quote || l.escape != set.escape {
+	if l.quote != set.quote || l.escape != set.escape || l.bareEscapes {
 		d.Quote, d.Escape = string([]byte{l.quote}), string([]byte{l.escape})
 		if l.quote == 0 {
 			d.Quote = NoQuote
@@ -355,7 +381,6 @@ func (s *sample) arrange(text string, whole bool) error {
 	if l.log && o.Null == nil {
 		d.Null = []string{"-", ""}
 	}
-	return nil
 }
 
 // placeNames returns the names of n columns without a header: _c0, _c1 and so on.

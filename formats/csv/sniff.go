@@ -2,6 +2,7 @@ package csv
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -46,7 +47,14 @@ type given struct {
 	delimiter, quote, comment, above bool
 	header, noHeader, trim           bool
 	layout                           layout
+	// namedQuote states that an option names the quote itself, and not only its escape.
+	namedQuote bool
+	// shared are the escapes that other parts of the same export have shown.
+	shared escaping
 }
+
+// mayEscape reports whether the options leave it to the text where backslashes are escapes.
+func (g *given) mayEscape() bool { return !g.quote || g.layout.escape == '\\' }
 
 // sniffKnown is sniff for a file whose header can consist of known names.
 func sniffKnown(text string, whole bool, g given, known []string) layout {
@@ -108,7 +116,7 @@ func sniff(b []byte, whole bool, g given) layout {
 		try.escape = '\\'
 		try.bareEscapes = true
 		switch {
-		case !quotes:
+		case !quotes && !g.namedQuote:
 			try.quote = 0
 		case l.quote == 0:
 			try.quote = '"'
@@ -116,6 +124,10 @@ func sniff(b []byte, whole bool, g given) layout {
 		if d := try.divide(b, whole); d.regular() || !best.regular() { // C:\temp\ can end a field
 			l, best = try, d
 		}
+	}
+	if g.shared > l.escaping() && (l.quote != 0 || g.shared == escapesEverywhere) {
+		l.escape, l.bareEscapes = '\\', g.shared == escapesEverywhere
+		best = l.divide(b, whole)
 	}
 	if !g.comment && !g.above {
 		l.above, l.comment, l.ambiguity = best.table(g)
@@ -409,10 +421,10 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 				best = d
 			}
 		}
-		if !g.quote && bytes.Contains(b, []byte{'\\', x}) { // delimiters in texts are escaped, and not quoted
+		if g.mayEscape() && bytes.Contains(b, []byte{'\\', x}) { // delimiters in texts are escaped, and not quoted
 			try := *l
 			try.delimiter = x
-			try.quote = '"'
+			try.quote = cmp.Or(l.quote, '"')
 			try.escape = '\\'
 			try.bareEscapes = true
 			if d := try.divide(b, whole); d.consistent() && d.better(best) {
@@ -470,11 +482,16 @@ func (l *layout) quotings(b []byte, g given) [][2]byte {
 // escaped are the characters before which programs write a backslash.
 const escaped = "\\\"'\r\n Nbfnrtv0Z"
 
+// isEscaped reports whether a backslash before a character can be an escape.
+func (d *dialect) isEscaped(c byte) bool {
+	return c == d.delimiter || strings.IndexByte(escaped, c) >= 0
+}
+
 // escapes reports whether backslashes outside quotes are escapes: they stand before quotes and delimiters, or \N is
 // null. Programs that write \N do not quote. The backslashes are text if one of them is no escape, as in C:\data, or if
 // only some quotes have one, as in JSON.
 func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool) {
-	if g.quote || bytes.IndexByte(b, '\\') < 0 {
+	if !g.mayEscape() || bytes.IndexByte(b, '\\') < 0 {
 		return false, false
 	}
 	var null, delimiter, quote, plainQuote bool // what was seen
@@ -493,7 +510,7 @@ func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool)
 		plainQuote = plainQuote || (c == '"' && !l.afterSpaces(b, i))
 		if c == '\\' && i+1 < len(b) {
 			i++
-			if b[i] != l.delimiter && strings.IndexByte(escaped, b[i]) < 0 {
+			if !l.isEscaped(b[i]) {
 				return false, false
 			}
 			ends := i+1 == len(b) || strings.IndexByte("\t\r\n", b[i+1]) >= 0

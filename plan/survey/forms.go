@@ -19,7 +19,7 @@ func (s *Survey) WithForms(read model.Forms) (_ *Survey, err error) {
 	}
 	both := siblings.Overlay(forms, read)
 	forms.Given, forms.JSONRows = both.Given, both.JSONRows
-	forms.Columns = both.Columns
+	forms.Columns, forms.Exports = both.Columns, both.Exports
 	next := *s
 	next.Forms = &forms
 	if len(read.Declared) > 0 {

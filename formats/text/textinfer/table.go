@@ -265,6 +265,8 @@ type Limits struct {
 	Year int
 	// Feed is what earlier jobs have read.
 	Feed Feed
+	// Shared are the escapes with which the parts of CSV exports are read, whatever each of them shows.
+	Shared []model.Export
 	// Others is nil if this process reads all samples.
 	Others Others
 }

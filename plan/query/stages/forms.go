@@ -23,6 +23,9 @@ func (j *Queries) keepForms(columns []inputColumn) error {
 		}
 		forms := &c.input.Schema.Input.Records.Sample.Forms
 		read.Given = read.Given.With(forms.Given)
+		for _, e := range forms.Exports {
+			read.Exports = lists.AppendNew(read.Exports, e)
+		}
 		if len(j.inputs) == 1 { // the lists of other inputs can have this name, too
 			read.JSONRows = cmp.Or(forms.JSONRows, read.JSONRows)
 		}

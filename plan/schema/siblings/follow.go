@@ -168,6 +168,9 @@ func certainForms(forms model.Forms, without []string) model.Forms {
 // Overlay returns some forms, completed with borrowed ones for the options and the columns that they lack.
 func Overlay(borrowed, own model.Forms) model.Forms {
 	own.JSONRows = cmp.Or(own.JSONRows, borrowed.JSONRows)
+	if own.Exports == nil {
+		own.Exports = borrowed.Exports
+	}
 	own.Given = borrowed.Given.With(own.Given)
 	own.Columns = slices.Concat(own.Columns, borrowed.Columns)
 	slices.SortStableFunc(own.Columns, func(a, b model.ColumnForms) int { return cmp.Compare(a.Name, b.Name) })
