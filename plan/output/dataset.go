@@ -5,10 +5,13 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -87,6 +90,29 @@ func Columns(ctx context.Context, fsys vfs.FS, job compiled.Job) ([]string, erro
 		return []string{}, err
 	}
 	return parquet.ColumnNames(d.Schema), nil
+}
+
+// StoredColumns returns the columns whose types the rows of a job must have: those of a table, or of the files to which
+// it adds its own. It returns nil if there are none.
+func (o Output) StoredColumns(ctx context.Context, fsys vfs.FS, job *compiled.Job) (*schema.Schema, error) {
+	if o.Kind == Table {
+		s, err := o.Snapshot(ctx, fsys, job, table.ReadOptions{NoFiles: true, NoList: true})
+		if errors.Is(err, table.ErrNoTable) {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		return tableschema.Job(s.Fields)
+	}
+	if o.Kind == None || !job.AddsFiles() {
+		return nil, nil
+	}
+	d, err := existing.Look(ctx, fsys, o.Dir, job.Format, job.TextOptions)
+	if err != nil || d == nil {
+		return nil, err
+	}
+	return d.Schema, nil
 }
 
 // Forms returns the forms of the text that earlier jobs have read: into the dataset or the table to which a job adds

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
@@ -39,6 +41,14 @@ func (s *Survey) WithComparison(ctx context.Context) (*Survey, error) {
 	next.Schema = new(*s.Schema)
 	next.Schema.Categories = found.Categories
 	return next, err
+}
+
+// ColumnsAround returns the columns of the partitions next to the result of a query; nil if there are none.
+func (s *Survey) ColumnsAround(ctx context.Context) (*schema.Schema, error) {
+	if s.around == nil {
+		return nil, nil
+	}
+	return s.around.ColumnsAround(ctx, s.Rows())
 }
 
 // textInput is how the text of an input of a query was read.

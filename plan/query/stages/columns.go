@@ -140,7 +140,11 @@ func (s *stored) write(sql string) string {
 		if s.as[i] == "" {
 			return name
 		}
-		return "CAST(" + name + " AS " + s.as[i] + ")"
+		cast := "CAST(" + name + " AS " + s.as[i] + ")"
+		if s.as[i] == instantType { // the cast asks a calendar for each value, which takes twenty times as long
+			return "CASE WHEN isfinite(" + name + ") THEN make_timestamptz(epoch_us(" + name + ")) ELSE " + cast + " END"
+		}
+		return cast
 	})
 	if list != "" {
 		return "SELECT " + list + " FROM " + duckdb.Query(sql)

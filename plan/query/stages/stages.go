@@ -90,6 +90,8 @@ type Queries struct {
 	steps    []*step
 	results  map[string]volume // estimates for the results of steps, by the file with their schema
 	analysed int               // number of programs that were analysed
+	// inputTables are the inputs as the queries see them.
+	inputTables []query.Table
 	// unfitTypes are the failures of the types that do not apply to some input.
 	unfitTypes []*footers.TypeError
 }
@@ -155,6 +157,7 @@ func lookWithTypes(ctx context.Context, c Config, job compiled.Job, out output.O
 		}
 		tables = append(tables, t)
 	}
+	j.inputTables = tables
 	if err := j.checkTypes(); err != nil {
 		return nil, err
 	}
@@ -175,14 +178,13 @@ func lookWithTypes(ctx context.Context, c Config, job compiled.Job, out output.O
 	columns := j.columnsRead()
 	j.noteNumbers(columns)
 	j.noteWideDecimals()
+	if err := j.keepInstants(ctx, columns, last); err != nil {
+		return nil, err
+	}
 	if err := errors.Join(j.keepGeometries(columns, last), j.keepUnknownSystems(columns, last)); err != nil {
 		return nil, err
 	}
-	r := survey.Request{FS: c.FS, Job: job.QueryResult(last.schema), Purpose: schemas.ForResult}
-	if err := guard.Paths(&r.Job); err != nil {
-		return nil, err
-	}
-	result, err := input.SurveyFor(ctx, r, out)
+	result, err := j.surveyResult(ctx, last)
 	if err != nil {
 		return nil, err
 	}
@@ -195,6 +197,15 @@ func lookWithTypes(ctx context.Context, c Config, job compiled.Job, out output.O
 		err = j.keepForms(columns)
 	}
 	return j, err
+}
+
+// surveyResult fits the result of the last step to the output.
+func (j *Queries) surveyResult(ctx context.Context, last *step) (*survey.Survey, error) {
+	r := survey.Request{FS: j.config.FS, Job: j.job.QueryResult(last.schema), Purpose: schemas.ForResult}
+	if err := guard.Paths(&r.Job); err != nil {
+		return nil, err
+	}
+	return input.SurveyFor(ctx, r, j.output)
 }
 
 // readsTable reports whether an input is an Iceberg or Delta table.

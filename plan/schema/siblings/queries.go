@@ -1,6 +1,7 @@
 package siblings
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -13,7 +14,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/input/sample"
 	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
 
 // Forms returns the forms of the description above the output, for the inputs of a query. Guesses are left out, because
@@ -24,8 +27,17 @@ func (s *Set) Forms(ctx context.Context) (forms model.Forms) {
 		return forms
 	}
 	forms.Given, forms.JSONRows = above.Forms.Given, above.Forms.JSONRows
-	forms.Columns = certainForms(above.Forms, nil).Columns
+	forms.Columns, forms.Exports = certainForms(above.Forms, nil).Columns, above.Forms.Exports
 	return forms
+}
+
+// ColumnsAround returns the columns of the other partitions, for the result of a query; nil if there are none.
+func (j *Job) ColumnsAround(ctx context.Context, rows *sample.Reader) (*schema.Schema, error) {
+	c, err := j.newComparison(ctx, rows, schemas.ForResult)
+	if err != nil || len(c.parts) == 0 {
+		return nil, err
+	}
+	return cmp.Or(c.nearest, c.parts[0]).Schema, nil
 }
 
 // Copy is a column of the result of a query that has the values of a column of an input.
