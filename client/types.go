@@ -705,6 +705,16 @@ type ExecutorID = model.ExecutorID
 //	}
 type ExecutorStatus = model.ExecutorStatus
 
+// Export describes CSV files with the same delimiter whose names differ only in digits.
+//
+//	type Export struct {
+//		// Name is a hash of what they have in common.
+//		Name string
+//		// Unquoted states that the backslash is an escape outside quotes, too.
+//		Unquoted bool
+//	}
+type Export = model.Export
+
 // Failure is the error of a job or a task. Processes pass it on without loss. Failf and AsFailure remove the secrets
 // of URLs from the message, because other users read it.
 //
@@ -874,6 +884,8 @@ const (
 //		Declared map[string]Declaration
 //		// Types are the values of the option type that have converted numbers or text to times. Later jobs use them, too.
 //		Types []string
+//		// Exports are the CSV files that have shown a backslash as their escape, the latest ones last.
+//		Exports []Export
 //	}
 type Forms = model.Forms
 
