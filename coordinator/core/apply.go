@@ -126,6 +126,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 		return fmt.Errorf("job %s rewrites %d splits of %d", j.ID, p.Change.numSplits(), j.Parts.Splits.len())
 	}
 	j.Conf, j.Filters = p.Conf, p.Filters
+	j.Pattern = p.Pattern
 	j.setOptions()
 	j.Conf.InputSchema = j.Parts.Schema
 	j.Planned, j.Change = p.Stages, p.Change

@@ -219,6 +219,7 @@ type JobPlanned struct {
 	Spark   []string        `json:"spark_sql,omitempty"`
 	Later   int64           `json:"files_left,omitempty"`
 	Filters []string        `json:"bloom_filter,omitempty"` // the option of the job, if the plan has added columns
+	Pattern model.FileName  `json:"file_name,omitempty"`    // the option of the job, if the plan has changed it
 	Store   model.StoreUse  `json:"store,omitzero"`
 
 	// Demand is ignored by coordinators of earlier versions, whose tasks then wait for a whole slot.

@@ -45,6 +45,7 @@ type job struct {
 	Spark    []string                 `json:"spark_sql,omitempty"`    // statements for the receipt
 	Later    int64                    `json:"files_left,omitempty"`   // of a compaction, for the receipt
 	Filters  []string                 `json:"filters,omitempty"`      // those of JobPlanned
+	Pattern  model.FileName           `json:"file_name,omitempty"`    // that of JobPlanned
 	Stages   []*stage                 `json:"stages,omitempty"`
 	SizePart sizeParts                `json:"size_part,omitzero"` // of a map output that is not complete
 
@@ -311,6 +312,7 @@ func (e Planned) handle(c *Core) {
 		Spark:   e.Plan.SparkSQL,
 		Later:   e.Plan.LaterFiles,
 		Filters: plannedFilters(&j.Spec, &conf),
+		Pattern: plannedPattern(&j.Spec, &conf),
 		Store:   e.Plan.Store,
 		Demand:  e.Plan.Demand,
 		Scratch: e.Plan.ScratchBytes().Value,

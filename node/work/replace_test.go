@@ -359,6 +359,19 @@ func TestAnOutputWithTheEmptyFileAtItsTopIsEmpty(t *testing.T) {
 	})
 }
 
+func TestACompactionThatMergesNothingRemovesTheEmptyFile(t *testing.T) {
+	testpart.Only(t, "gate")
+	everywhere(t, func(w *world) {
+		w.run(w.fromElsewhere(model.ModeError, 1))
+		w.put("mart/type=empty/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
+		w.run(w.compaction())
+		w.wantIDs(1)
+		if left := w.files("mart/type=empty"); len(left) > 0 {
+			w.Errorf("%q is left", left)
+		}
+	})
+}
+
 func TestALoadIntoAnEmptiedOutputKeepsItsKeys(t *testing.T) {
 	testpart.Only(t, "gate")
 	everywhere(t, func(w *world) {

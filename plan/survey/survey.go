@@ -139,6 +139,8 @@ type Compacted struct {
 	Orders []model.SortOrder
 	// Repairs states that a file is rewritten because Spark misreads it.
 	Repairs bool
+	// Tidies states that it only removes the file without rows from plain files that have rows again.
+	Tidies bool
 }
 
 // Files returns the files that the job reads; none if there is nothing to do.
@@ -163,6 +165,13 @@ func (r *Request) Idle(why string) *Survey {
 	for _, bad := range r.Skipped { // the receipt of a job without tasks has notes only
 		s = s.WithNotes(model.CodeFileDamaged.Note("left out: " + bad.Error))
 	}
+	return s
+}
+
+// Tidying returns the survey of a compaction that reads no file, and has Compacted.Tidies.
+func (r *Request) Tidying() *Survey {
+	s := r.Idle("")
+	s.Compacted.Tidies = true
 	return s
 }
 

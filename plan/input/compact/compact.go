@@ -109,11 +109,14 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merg
 	found, notes, err := existing.Selected(ctx, fsys, &job)
 	found, documents := scope.WithoutDocuments(found)
 	s = &Selection{notes: append(notes, scope.DocumentNotes(documents)...)}
+	if err == nil {
+		found, err = s.withoutEmptyFile(ctx, fsys, found)
+	}
 	for _, f := range found {
 		s.listed.count(f.Size, int64(job.TargetFileSize))
 	}
-	s.named = findDataNames(found, &job)
 	_, scheduled := job.QuietTime()
+	s.named = findDataNames(found, &job, !scheduled)
 	if scheduled {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
 			return s, "", nil // the landing zone has had no files yet
@@ -219,7 +222,7 @@ func Inspect(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parque
 	if len(s.unreadable()) > 0 {
 		in.Rows = -1
 	}
-	s.named = findDataNames(found, job)
+	s.named = findDataNames(found, job, false)
 	in.Partitions = s.decide(job)
 	for i, p := range in.Partitions {
 		if s.lostName(p) != "" {
@@ -233,7 +236,7 @@ func Inspect(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parque
 func (s *Selection) decide(job *compiled.Job) []layout.Compaction {
 	// A damaged partition must not decide which schema comes first: the job would then merge nothing, and none follow.
 	damaged := lists.Set(lists.Of(s.unreadable(), func(f *file) string { return path.Dir(f.found.RelPath) }))
-	groups := lists.Of(s.mergeable(), func(group []int) []layout.Compaction {
+	groups := lists.Of(s.bySubset(s.mergeable()), func(group []int) []layout.Compaction {
 		parts := s.decideGroup(group, job)
 		for i := range parts {
 			if damaged[parts[i].Dir] && job.OnBadFile != model.BadFileSkip {

@@ -27,7 +27,8 @@ import (
 // Health describes an output as a compaction has found it.
 type Health struct {
 	Files, Bytes, SmallFiles, DeleteFiles int64
-	// Untidy reports that the metadata of a table need a commit, even if no file is rewritten.
+	// Untidy reports that a job has work even if no file is rewritten: the metadata of a table need a commit, or plain
+	// files no longer need their file without rows.
 	Untidy bool
 	Work   Work
 	// Next is when a partition of a table can become due although the table does not change; zero for never.

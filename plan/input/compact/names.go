@@ -22,7 +22,8 @@ import (
 // again. A merge loses such names, so a schedule leaves the files, and any other compaction warns.
 
 // mergedName matches the default names of Sluice, which an earlier compaction may have given.
-var mergedName = lazy.Regexp(`^(\d+_0_)?part-\d{5,}-[-0-9a-f]{36}(_\d+)?\.c\d{3,}\.`)
+var mergedName = lazy.Regexp(`^(\d+_0_)?(` + subsetWords + `(` + oneShard + `)?)?` +
+	`part-\d{5,}-[-0-9a-f]{36}(_\d+)?\.c\d{3,}\.`)
 
 // dataNames returns those of the names in a directory that are data. own is the shape of the job's new files.
 func dataNames(dir string, names []string, own nameShape) (data []string) {
@@ -57,25 +58,31 @@ func dataNames(dir string, names []string, own nameShape) (data []string) {
 	return data
 }
 
-// findDataNames returns the RelPath of the files whose names are data, in the directories with several files.
-func findDataNames(found []parquet.Found, job *compiled.Job) map[string]bool {
-	dirs := map[string][]string{}
+// findDataNames returns the RelPath of the files whose names are data, in the directories with several files. With
+// bySubset, names are compared only with those of their subset, whose word a merge keeps.
+func findDataNames(found []parquet.Found, job *compiled.Job, bySubset bool) map[string]bool {
+	type group struct{ dir, subset string }
+	groups := map[group][]string{}
 	fullPaths := map[string]string{} // a date can begin above the dataset
 	for _, f := range found {
 		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !scope.IsDocument(f) {
 			dir, name := path.Split(f.RelPath)
-			dirs[dir] = append(dirs[dir], name)
+			g := group{dir: dir}
+			if bySubset {
+				g.subset = subsetOf(name)
+			}
+			groups[g] = append(groups[g], name)
 			fullPaths[dir] = path.Dir(f.Path)
 		}
 	}
 	own := shapeOf(job.FileName.Of(0, 0, uuid.Nil.String()))
 	named := map[string]bool{}
-	for dir, names := range dirs {
+	for g, names := range groups {
 		if len(names) == 1 && !job.Unify {
 			continue
 		}
-		for _, name := range dataNames(fullPaths[dir], names, own) {
-			named[dir+name] = true
+		for _, name := range dataNames(fullPaths[g.dir], names, own) {
+			named[g.dir+name] = true
 		}
 	}
 	return named
@@ -122,5 +129,5 @@ func (s *Selection) nameNotes() model.Notes {
 
 // DataNames returns the RelPath of the files whose names are data, also in directories with one file.
 func DataNames(found []parquet.Found) map[string]bool {
-	return findDataNames(found, &compiled.Job{Source: compiled.Source{Unify: true}})
+	return findDataNames(found, &compiled.Job{Source: compiled.Source{Unify: true}}, false)
 }

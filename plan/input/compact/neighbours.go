@@ -54,7 +54,7 @@ func (s *Selection) placeByBounds(target int64) {
 	}
 	partitions := map[string][]*file{}
 	for _, f := range s.readable() {
-		name := s.buckets.PathOf(f.found.RelPath)
+		name := s.buckets.PathOf(f.found.RelPath) + "/" + subsetOf(f.found.RelPath)
 		partitions[name] = append(partitions[name], f)
 	}
 	for _, files := range partitions {

@@ -92,7 +92,7 @@ func (s *Selection) directoriesOf(found []parquet.Found, job *compiled.Job) map[
 		if len(job.ClusterBy) > 0 && goalOf(job).LayerOf(f.RelPath) == "" {
 			d.unclustered = append(d.unclustered, modified)
 		}
-		bucket := buckets.PathOf(f.RelPath)
+		bucket := buckets.PathOf(f.RelPath) + "/" + subsetOf(f.RelPath)
 		d.sizes[bucket] = append(d.sizes[bucket], f.Size)
 		if layout.IsSmall(f.Size, int64(job.TargetFileSize)) {
 			d.small[bucket] = append(d.small[bucket], modified)

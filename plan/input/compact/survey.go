@@ -40,9 +40,13 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	readfs.KnowAll(fsys, chosen)
 	r := survey.Request{FS: fsys, Job: job, Notes: notes, Skipped: skipped, Known: known, Unified: s.unified,
 		Compacted: compacted, Kept: s.categories.kept, Categories: s.categories.reader}
-	if len(chosen) == 0 {
+	switch {
+	case len(chosen) == 0 && s.listed.Untidy:
+		return r.Tidying(), nil
+	case len(chosen) == 0:
 		return r.Idle(cmp.Or(s.nothing, nothingToCompact)), nil
 	}
+	r.Job.FileName = inSubset(job.FileName, chosen)
 	result, err := survey.Run(ctx, r, listing.Listing{Files: chosen})
 	if err != nil {
 		return nil, err

@@ -34,6 +34,23 @@ func Empties(s Findings, r *layout.Replacement, old []layout.OldFile) bool {
 	})
 }
 
+// needlessEmptyFiles returns the files without rows and the summaries of an output, unless another job has emptied it
+// since the plan has found rows there.
+func needlessEmptyFiles(old []layout.OldFile) []layout.OldFile {
+	if !slices.ContainsFunc(old, func(f layout.OldFile) bool {
+		return publish.IsData(f) && !scope.IsDocument(parquet.Found{RelPath: f.Path})
+	}) {
+		return nil
+	}
+	files := commit.Summaries(old)
+	for i := range files {
+		if commit.IsEmptyFile(files[i].Path) { // as a summary it would go only together with other files
+			files[i].Fate = layout.Carried
+		}
+	}
+	return files
+}
+
 // EmptyDir returns model.JobConf.EmptyDir for an output that has the files old. Readers refuse a file next to partition
 // directories, and other programs add these without removing it.
 func EmptyDir(conf *model.JobConf, old []layout.OldFile) (dir string, _ error) {

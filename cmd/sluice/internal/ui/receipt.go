@@ -122,7 +122,11 @@ func (p *printer) totals(r model.Receipt) {
 	if r.Mode == model.ModeCompact && r.BytesOut > r.BytesIn { // tiny files consist mostly of their footers
 		in += " without footers"
 	}
-	p.pair("bytes", "%s, %s out (%s)", in, Size(r.BytesOut), r.Codec)
+	out := Size(r.BytesOut) + " out"
+	if r.Codec != "" { // a job that only removes files has none
+		out += " (" + r.Codec + ")"
+	}
+	p.pair("bytes", "%s, %s", in, out)
 	files := fmt.Sprintf("%s in, %s out", Count(r.FilesIn), Count(r.FilesOut))
 	gone := r.FilesGone
 	if r.Removed != nil { // the number of the next line, which lacks checksums and other hidden files
