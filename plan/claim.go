@@ -19,7 +19,6 @@ import (
 	"github.com/sluice-engine/sluice/plan/output/guard"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
-	"github.com/sluice-engine/sluice/shuffle/sink"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -118,17 +117,17 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	return r.confirmHistory(ctx, fsys, p, before)
 }
 
-// replacedNames returns layout.Replacement.Names.
-func (r *Request) replacedNames(p *Plan, listed publish.Prepared) (string, error) {
+// replacedNames returns replace.Findings.Names.
+func (r *Request) replacedNames(p *Plan, listed publish.Prepared) (replace.Names, error) {
 	if !p.Job.OverwritesByName() || len(publish.Content(listed.Old)) == 0 {
-		return "", nil
+		return replace.Names{}, nil
 	}
 	inputs := []*survey.Survey{p.Survey}
 	if p.queries != nil {
 		inputs = p.queries.Inputs()
 	}
 	// Older coordinators would take the old files for those of another program.
-	return sink.NamesOf(&p.Tasks.Conf), cmp.Or(guard.NoInputIn(&p.Job, inputs), r.AllRead(model.VersionScale))
+	return replace.NamesOf(&p.Tasks, p.Files()), cmp.Or(guard.NoInputIn(&p.Job, inputs), r.AllRead(model.VersionScale))
 }
 
 // placeEmptyFile chooses the partition that gets a file if the job leaves its output without rows.

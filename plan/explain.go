@@ -109,6 +109,15 @@ func (p *Plan) forecast(ctx context.Context, o replace.Outcome,
 	if !replace.RemovesData(p.Findings) { // a single file is written to a new directory
 		return p.request.OldFile.Removal(ctx, p.fs, o)
 	}
+	if p.Tasks.Replacement.Project != "" {
+		written, err := byPartition()
+		if err == nil && written != nil {
+			err = replace.ForeseeProject(&p.Tasks, written)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
 	return replace.Forecast(ctx, p.fs, p.Findings, p.Tasks.Replacement, p.Partitions, o.New.Rows, byPartition)
 }
 

@@ -108,7 +108,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		"do not wait for the files to reach the disk; this is faster, but a power failure can leave empty files. Not allowed if the job removes old files")
 	j.bindFiles(c)
 	j.option(c, sectionFiles, "file_name",
-		fmt.Sprintf("name the output files by `PATTERN`, such as data-{file}.parquet; {task} and {file} are counters, and appends also need {uuid}. {value}.csv writes one file per --partition-by value, and {input}.parquet one per input file; with these two, --mode overwrite replaces only the files that fit the pattern (default %s)", model.DefaultFileName))
+		fmt.Sprintf("name the output files by `PATTERN`, such as data-{file}.parquet; {task} and {file} are counters, and appends also need {uuid}. {value}.csv writes one file per --partition-by value, and {input}.parquet one per input file; --mode overwrite then replaces only the files that fit the pattern, and with {input} only those of this job's inputs (default %s)", model.DefaultFileName))
 	j.option(c, sectionFiles, "spark_table",
 		"with --by and -n: write a bucketed table for Spark, like bucketBy, and print the CREATE TABLE statement that registers it as `NAME`")
 	j.option(c, sectionFiles, "write_partition_columns", partitionColumnsHelp)

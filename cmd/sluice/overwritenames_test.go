@@ -2,6 +2,8 @@ package main
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/testpart"
@@ -23,7 +25,7 @@ func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
 		s.write("job.yaml", "inputs: {t: "+input+"}\nstages: [{name: all_rows, sql: from t}]\n")
 		return "run -f job.yaml --mode overwrite" + splitByLand
 	}
-	others := []string{"lands/load.py", "lands/_mine.csv", "lands/DE.csv.gz", "lands/totals.jsonl"}
+	others := []string{"lands/README.md", "lands/_mine.csv", "lands/DE.csv.gz", "lands/totals.jsonl"}
 	for _, more := range []string{"lands/notes.txt", "lands/old/DE.csv"} { // a directory prevents the exchange
 		others = append(others, more)
 		for _, name := range others {
@@ -50,9 +52,66 @@ func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
 
 	const byInput = " --file-name 'x-{input}' --partition-by land --mode overwrite --out inputs"
 	s.must("repartition monday.csv --compression zstd" + byInput)
-	s.must("repartition tuesday.csv" + byInput)
+	s.write("monday.csv", "id,land\n3,DE\n4,IT\n")
+	s.must("repartition monday.csv" + byInput)
 	s.wantRows("FROM "+s.table("inputs"), "3|DE", "4|IT")
 
 	s.must("repartition monday.csv --mode append --key monday --out mart")
 	s.refused("repartition tuesday.csv --file-name '{input}' --mode overwrite --out mart", exitUsage, "earlier jobs")
+}
+
+// wantIDs compares the column id of the files that a pattern selects, in any order.
+func (s *scene) wantIDs(pattern string, want ...string) {
+	s.Helper()
+	file := filepath.Join(s.TempDir(), "ids.csv")
+	s.must("convert '" + pattern + "' " + file + " --select id --merge-schema")
+	text, err := os.ReadFile(file)
+	s.check(err)
+	s.wantLines(pattern, strings.Fields(string(text))[1:], want)
+}
+
+func TestAnOverwriteKeepsTheFilesOfOtherInputs(t *testing.T) {
+	testpart.Only(t, "gate")
+	for _, names := range []string{"'{input}.parquet'", "'{input}-{file}' --partition-by land",
+		"'{value}-{input}.parquet' --partition-by land"} {
+		s := newScene(t, "", "")
+		job := " --out archive --file-name " + names
+		s.write("_day+1.csv", "id,land\n1,DE\n2,FR\n")
+		s.write("_day+11.csv", "id,land\n3,DE\n")
+		s.must("repartition _day+1.csv" + job)
+		s.refused("repartition _day+11.csv"+job, exitConflict, "--mode overwrite")
+		job += " --mode overwrite"
+		s.wantSaid(s.must("repartition _day+11.csv --dry-run"+job), "removes", false)
+		s.must("repartition _day+11.csv" + job)
+		s.wantIDs("archive", "1", "2", "3")
+
+		s.write("archive/.git/HEAD", "prevents the exchange")
+		s.write("_day+1.csv", "id,land\n4,IT\n")
+		s.wantSaid(s.must("repartition _day+1.csv"+job), "named after its inputs", true)
+		s.wantIDs("archive", "3", "4")
+		s.must("convert _day+1.csv none.parquet --where 'id < 0'")
+		for range 2 {
+			s.must("repartition none.parquet" + job)
+		}
+		s.wantIDs("archive", "3", "4")
+	}
+}
+
+func TestAnOverwriteByValueRemovesNoFileOfAProject(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", "")
+	s.twoExports()
+	s.write("lands/load.py", "")
+	const job = "repartition monday.csv --mode overwrite" + splitByLand
+	for _, options := range []string{"", " --dry-run", ""} {
+		s.must(job + options)
+	}
+	s.write("lands/notes.csv", "id\n9\n")
+	for _, options := range []string{" --dry-run", "", " --execution staged"} {
+		s.refused(job+options, exitUsage, "load.py", "notes.csv")
+	}
+	s.wantIDs("lands/*.csv", "1", "2", "9")
+	s.check(os.Remove("lands/load.py"))
+	s.must(job)
+	s.wantIDs("lands/*.csv", "1", "2")
 }

@@ -49,6 +49,10 @@ func Removed(a commit.StepArgs, added []model.StagedFile) (removed []layout.OldF
 	names := slices.DeleteFunc(Finals(added), IsMarker) // they are in no partition
 	filled := lists.Filter(added, func(f model.StagedFile) bool { return !commit.IsEmptyFile(f.Final) })
 	err = cmp.Or(scope.CheckTypes(a.Directories, a.Conf.Out, Finals(filled)), checkStrays(&a.Replacement, filled))
+	if err == nil && a.Replacement.Project != "" {
+		written := lists.Set(names)
+		err = CheckRewritten(&a.Replacement, &a.Conf, func(file string) bool { return written[file] })
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -86,6 +90,19 @@ func Recorded(removed []layout.OldFile) []layout.OldFile {
 		removed[i].Rows, removed[i].Lost = 0, 0
 	}
 	return removed
+}
+
+// CheckRewritten refuses to remove a data file from the folder of a project, unless the job writes it again. Nothing
+// shows who has written a file that fits a pattern such as {value}.csv.
+func CheckRewritten(r *layout.Replacement, c *model.JobConf, isWritten func(file string) bool) error {
+	for _, f := range r.Files {
+		if IsData(f) && !isWritten(f.Path) {
+			return model.Failf(model.ReasonUser, "output %s contains %s, and --mode overwrite would remove %s there, "+
+				"which fits %q but is not written again: give the files a directory of their own with --out, or move "+
+				"this one", c.Out, r.Project, f.Path, c.Spec.FileName)
+		}
+	}
+	return nil
 }
 
 // checkStrays refuses new rows outside of the partitions of a condition. Rows that the job carries over may be there.
@@ -129,8 +146,9 @@ func CheckLate(a commit.StepArgs, now []layout.OldFile, added []string) error {
 		return err
 	}
 	known, own := byPath(a.Replacement.Files), lists.Set(added)
+	var reused map[string]bool
 	if a.Replacement.Names != "" { // until the commit point, a file with the name of a new one is another program's
-		own = nil
+		own, reused = nil, own
 	}
 	for _, f := range now {
 		if f.IsLink && leadsIntoScope(f.Path, inScope, added) {
@@ -142,7 +160,7 @@ func CheckLate(a commit.StepArgs, now []layout.OldFile, added []string) error {
 		}
 		if in, err := inScope(f.Path); err != nil {
 			return err
-		} else if in {
+		} else if in || reused[f.Path] {
 			return conflict(a, f.Path, "added or changed")
 		}
 	}

@@ -32,7 +32,9 @@ func Admit(o Order, old []layout.OldFile) (nothing string, err error) {
 		return "", nil
 	case o.Mode == model.ModeIgnore:
 		return NothingToIgnore, nil
-	case o.FileName.FromData():
+	case o.FileName.HasInput():
+		advice = "or add --mode overwrite, which replaces only the files of these inputs"
+	case o.FileName.HasValue():
 		advice = "or replace the files that fit --file-name with --mode overwrite"
 	case o.FileName.LacksUUID():
 		advice = "or add {uuid} to --file-name, and use --mode append or --mode overwrite"

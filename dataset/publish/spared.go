@@ -48,14 +48,23 @@ func SparedBy(r *layout.Replacement) func(file string) bool {
 		return IsSpared
 	}
 	names := regexp.MustCompile(r.Names) // the plan has made it from quoted text
+	listed := byPath(r.Files)
 	return func(file string) bool {
-		top, _, isNested := strings.Cut(file, "/")
-		ofOutput := !isNested || top == ".." || strings.Contains(top, "=")
-		if file == successFile || isDescription(file) || (ofOutput && commit.IsSummary(file)) {
-			return false // they describe the old files
+		if DescribesOutput(file) {
+			return false
+		}
+		if _, goes := listed[file]; r.OnlyFiles && !goes {
+			return true
 		}
 		return !names.MatchString(file) || strings.Contains("/"+file, "/.") || strings.Contains("/"+file, "/_")
 	}
+}
+
+// DescribesOutput reports whether a file is about the other files of an output, so that any overwrite outdates it.
+func DescribesOutput(file string) bool {
+	top, _, isNested := strings.Cut(file, "/")
+	ofOutput := !isNested || top == ".." || strings.Contains(top, "=")
+	return file == successFile || isDescription(file) || (ofOutput && commit.IsSummary(file))
 }
 
 // hasSuffix reports whether a name states a type of file. A compression, a date or a number states none.

@@ -3,6 +3,9 @@ package publish
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 func TestAnOverwriteRemovesOnlyFilesOfDatasets(t *testing.T) {
@@ -19,6 +22,17 @@ func TestAnOverwriteRemovesOnlyFilesOfDatasets(t *testing.T) {
 			if IsSpared(file) != want {
 				t.Errorf("%s: spared is %v, want %v", file, !want, want)
 			}
+		}
+	}
+}
+
+func TestAFileOfAnotherInputIsAConflictOnlyUnderANewName(t *testing.T) {
+	a := commit.StepArgs{Replacement: layout.Replacement{Scope: layout.ScopeAll, Spares: true, Names: `^[^/]+\.csv$`,
+		OnlyFiles: true}}
+	for late, want := range map[string]bool{"monday.csv": false, "tuesday.csv": true} {
+		err := CheckLate(a, []layout.OldFile{{Path: late, Size: 1}}, []string{"tuesday.csv"})
+		if (err != nil) != want {
+			t.Errorf("%s: got %v, want a conflict: %v", late, err, want)
 		}
 	}
 }

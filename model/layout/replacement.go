@@ -27,6 +27,11 @@ type Replacement struct {
 	// Names, if set, is a regular expression for the paths that the pattern of the job can give. Spares then applies to
 	// all other files, and a new file can have the name of an old one.
 	Names string `json:"names,omitempty"`
+	// OnlyFiles reports that a file which fits Names is spared, too, unless it is in Files: it comes from another input.
+	OnlyFiles bool `json:"only_files,omitempty"`
+	// Project, if set, describes the files that show an output to be the folder of a project. Each data file in Files
+	// must then be written again under its name.
+	Project string `json:"project,omitempty"`
 	// Implicit reports that the new rows select the partitions that go, so that a stray row can replace a partition.
 	Implicit bool `json:"implicit,omitempty"`
 	// Filtered reports that an overwrite of everything selects its new rows by partition columns. The user may have meant

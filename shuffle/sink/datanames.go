@@ -26,13 +26,18 @@ const noData = "empty"
 func (n naming) fromData(dir string, number, count int) string {
 	name := strings.NewReplacer(model.ValuePart, valueName(dir), model.InputPart, inputName(n.input)).
 		Replace(n.pattern.Of(number, count, n.uuid))
-	if name[0] == '_' || name[0] == '.' { // readers skip such files
-		name = fmt.Sprintf("%%%02X%s", name[0], name[1:])
-	}
 	if n.pattern.HasValue() {
 		dir = ""
 	}
-	return path.Join(dir, name+endingAfter(n.pattern, n.ending))
+	return path.Join(dir, visible(name)+endingAfter(n.pattern, n.ending))
+}
+
+// visible escapes the first character of a name if readers would skip the file because of it.
+func visible(name string) string {
+	if name[0] == '_' || name[0] == '.' {
+		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
+	}
+	return name
 }
 
 // valueName returns the value in a directory name. It is escaped already, so it has no slash.
@@ -62,10 +67,16 @@ func inputName(file string) string {
 
 // NamesOf returns a regular expression for the paths that a pattern with {value} or {input} gives the files of a job,
 // whatever its rows are. The codec in the name of a Parquet file follows the input, so any codec fits.
-func NamesOf(c *model.JobConf) string {
+func NamesOf(c *model.JobConf) string { return "^" + anyPart.Replace(pathsOf(c)) + "$" }
+
+// anyPart replaces the parts of a quoted pattern by expressions for all their texts.
+var anyPart = strings.NewReplacer(`\{value\}`, `[^/]+`, `\{input\}`, `[^/]+`, `\{task\}`, `\d{5,}`,
+	`\{file\}`, `z?\d{3,}`, `\{uuid\}`, `[0-9a-f-]{36}`)
+
+// pathsOf returns a regular expression for the paths of a job's files, in which the parts of the pattern are quoted.
+func pathsOf(c *model.JobConf) string {
 	p := c.Spec.FileName
-	name := strings.NewReplacer(`\{value\}`, `[^/]+`, `\{input\}`, `[^/]+`, `\{task\}`, `\d{5,}`, `\{file\}`, `z?\d{3,}`,
-		`\{uuid\}`, `[0-9a-f-]{36}`).Replace(regexp.QuoteMeta(string(p)))
+	name := regexp.QuoteMeta(string(p))
 	ending := regexp.QuoteMeta(endingAfter(p, endingOf(c)))
 	if ending != "" && !c.RecordOutput() {
 		codecs := lists.Of(slices.Sorted(maps.Values(fileSuffix)), regexp.QuoteMeta)
@@ -74,5 +85,41 @@ func NamesOf(c *model.JobConf) string {
 	if !p.HasValue() {
 		name = strings.Repeat(`[^/]+=[^/]*/`, len(c.Partitioning.PartitionBy)) + name
 	}
-	return "^" + name + ending + "$"
+	return name + ending
+}
+
+// NamedAfterInputs returns the test for the paths that a pattern with {input} gives to the rows of some files. The
+// input "" is that of a task which reads no file.
+func NamedAfterInputs(c *model.JobConf, inputs []string) func(file string) bool {
+	return namedAfter(c, model.InputPart, lists.Of(inputs, inputName))
+}
+
+// NamedAfterValues returns the test for the paths that a pattern with {value} gives to some partitions.
+func NamedAfterValues(c *model.JobConf, partitions []string) func(file string) bool {
+	return namedAfter(c, model.ValuePart, lists.Of(partitions, valueName))
+}
+
+// namedAfter returns the test for the paths in which a part of the pattern is one of some texts. There can be a million
+// texts, which no regular expression holds.
+func namedAfter(c *model.JobConf, part string, texts []string) func(file string) bool {
+	if strings.HasPrefix(string(c.Spec.FileName), part) {
+		texts = lists.Of(texts, visible)
+	}
+	known := lists.Set(texts)
+	head, tail, _ := strings.Cut(pathsOf(c), regexp.QuoteMeta(part))
+	before := regexp.MustCompile("^" + anyPart.Replace(head) + "$")
+	after := regexp.MustCompile("^" + anyPart.Replace(tail) + "$")
+	return func(file string) bool {
+		for from := strings.LastIndex(file, "/") + 1; from < len(file); from++ {
+			if !before.MatchString(file[:from]) {
+				continue
+			}
+			for to := from + 1; to <= len(file); to++ {
+				if known[file[from:to]] && after.MatchString(file[to:]) {
+					return true
+				}
+			}
+		}
+		return false
+	}
 }

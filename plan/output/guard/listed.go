@@ -47,7 +47,12 @@ func checkFileName(job *compiled.Job, old []layout.OldFile) error {
 	if job.OverwritesByName() {
 		return nil
 	}
-	if job.FileName.FromData() {
+	if job.FileName.HasInput() {
+		return model.Failf(model.ReasonUser, "file_name: %q cannot add to a directory in this mode, and %s has files, "+
+			"such as %s: choose another --out, or use --mode overwrite, which replaces only the files of these inputs",
+			job.FileName, job.Out, old[0].Path)
+	}
+	if job.FileName.HasValue() {
 		return model.Failf(model.ReasonUser, "file_name: %q cannot add to a directory, and %s has files, such as %s: "+
 			"choose another --out, or replace the files that fit the pattern with --mode overwrite", job.FileName, job.Out,
 			old[0].Path)

@@ -28,6 +28,7 @@ func Forecast(ctx context.Context, fsys vfs.FS, s Findings, replacement layout.R
 	rows int64, countRows func() ([]layout.PartitionRows, error)) (_ *model.Removal, notes model.Notes, err error) {
 	f := forecast{survey: s, fsys: fsys, replacement: replacement, partitions: partitions, rows: max(rows, 0)}
 	r := &f.replacement
+	r.Project = "" // it depends on the names of the new files, which are made up here
 	mayWarn := (r.Implicit || r.Filtered) && len(r.Files) > 0
 	if r.Scope == layout.ScopeSelected || mayWarn {
 		if f.written, err = countRows(); err != nil {

@@ -47,31 +47,6 @@ func overwritten(s Findings, old []layout.OldFile,
 	return files, append(notesOnSpared(spared), notesOnOtherFormats(s.Job.Format, files)...), nil
 }
 
-// fitting returns the files that an overwrite with {value} or {input} removes, and notes that name those which go and
-// those which stay.
-func fitting(s Findings, old []layout.OldFile, isSpared func(string) bool) (files []layout.OldFile, notes model.Notes) {
-	var fit, others []string
-	for _, f := range old {
-		if isSpared(f.Path) {
-			others = append(others, f.Path)
-			continue
-		}
-		files = append(files, f)
-		if publish.IsData(f) {
-			fit = append(fit, f.Path)
-		}
-	}
-	if len(fit) > 0 {
-		notes = append(notes, model.CodeDataRemoved.Notef("the overwrite replaces or removes the files that fit %q: %s",
-			s.Job.FileName, model.NameSome(fit)))
-	}
-	if len(others) > 0 {
-		notes = append(notes, model.CodeOtherFiles.Notef("the overwrite keeps the files that do not fit %q: %s",
-			s.Job.FileName, model.NameSome(others)))
-	}
-	return files, notes
-}
-
 // notesOnOtherFormats names the dropped files of another format than the new ones. Files such as metrics.json look like
 // data, but may be all that is left of some work.
 func notesOnOtherFormats(format model.Format, files []layout.OldFile) model.Notes {

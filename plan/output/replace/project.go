@@ -24,8 +24,17 @@ var ownName = regexp.MustCompile(`^part-\d{5,}-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9
 
 // checkNoProject refuses to overwrite a directory that is more than one dataset. read are the files that the job reads.
 func checkNoProject(out string, old []layout.OldFile, read map[string]layout.OldFile) error {
-	const refusal = "output %s contains %s, which --mode overwrite would remove: give the dataset a directory of its " +
-		"own with --out, or move %s"
+	what, them := projectIn(old, read)
+	if what == "" {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "output %s contains %s, which --mode overwrite would remove: give the dataset "+
+		"a directory of its own with --out, or move %s", out, what, them)
+}
+
+// projectIn describes the files that show an output to be more than one dataset, and returns the words that refer to
+// them afterwards. Both are "" if there are none.
+func projectIn(old []layout.OldFile, read map[string]layout.OldFile) (what, them string) {
 	hasInput := map[string]bool{}
 	for name := range read {
 		for dir := path.Dir(name); !hasInput[dir]; dir = path.Dir(dir) {
@@ -37,13 +46,13 @@ func checkNoProject(out string, old []layout.OldFile, read map[string]layout.Old
 			continue
 		}
 		if sourceSuffixes[strings.ToLower(path.Ext(f.Path))] {
-			return model.Failf(model.ReasonUser, refusal, out, "source code or notebooks, such as "+f.Path, "these files")
+			return "source code or notebooks, such as " + f.Path, "these files"
 		}
 		if dir := datasetOf(f.Path); dir != "" && !hasInput[dir] {
-			return model.Failf(model.ReasonUser, refusal, out, "another dataset, "+dir, "the other one")
+			return "another dataset, " + dir, "the other one"
 		}
 	}
-	return nil
+	return "", ""
 }
 
 // datasetOf returns the directory of another dataset of Sluice that a file of an output shows, or "".

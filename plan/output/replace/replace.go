@@ -23,8 +23,8 @@ import (
 type Findings struct {
 	*survey.Survey
 	Changes *rowchange.Result
-	// Names is that of layout.Replacement.
-	Names string
+	// Names is set for an overwrite with {value} or {input} of an output that has files.
+	Names Names
 }
 
 // rulesOf returns the replacement of a job, which has its files only with ChangesRows. It is the
@@ -47,7 +47,7 @@ func rulesOf(s Findings) (r layout.Replacement) {
 		}
 	case job.Replaces == compiled.ReplaceAll:
 		r.Scope, r.Spares = layout.ScopeAll, s.Table == nil
-		r.Names = s.Names
+		r.Names = s.Names.pattern
 		r.Filtered = s.FiltersPartitions() && !listing.ReplacesInput(job) && !job.OverwritesByName()
 		r.DropsKeys = !readsOnlyOutput(job)
 		r.KeepsRows = readsOnlyOutput(job) && job.Where == "" && job.OnBadFile != model.BadFileSkip &&
@@ -81,8 +81,10 @@ func OfFiles(s Findings, old []layout.OldFile) (r layout.Replacement, notes mode
 	}
 	switch {
 	case s.Nothing != "" && !s.Job.Again: // it changes only its read list
+	case s.Compacted.Tidies:
+		r.Files = needlessEmptyFiles(old)
 	case r.Names != "":
-		r.Files, notes = fitting(s, old, publish.SparedBy(&r))
+		r, notes = byName(s, r, old)
 	case r.Spares:
 		r.Files, notes, err = overwritten(s, old, r.DropsKeys)
 	case s.Job.NeedsEmpty():
