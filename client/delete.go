@@ -6,7 +6,8 @@ import "context"
 // Receipt.Changes has their number, and the evidence.
 //
 // Run and Cluster.Submit accept further options, such as the catalog of an Iceberg table. The JobSpec then has
-// ModeDelete, and the dataset both as its only Input and as Out.
+// ModeDelete, and the dataset both as its only Input and as Out. Its MergeSchema states that plain files are one
+// dataset although their columns differ, as `sluice delete --merge-schema` does.
 func Delete(ctx context.Context, dir, where string, o Options) (*Receipt, error) {
 	return Run(ctx, JobSpec{Input: []string{dir}, Out: dir, Mode: ModeDelete, Where: where}, o)
 }

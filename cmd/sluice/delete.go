@@ -51,6 +51,8 @@ Manual: docs/guides/delete-and-upsert.md`,
 		"delete the rows that match `EXPRESSION`, such as \"ts < '2025-01-01'\". "+operatorsHelp)
 	j.option(c, sectionMain, "matching", matchingHelp)
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is then a table name")
+	j.option(c, sectionInput, "merge_schema",
+		"treat the files of DIR as one dataset although their columns differ; a column that a file lacks is null there")
 	j.option(c, sectionInput, "writer_time_zone", writerTimeZoneHelp)
 	j.bindKeyFormats(c)
 	j.bindDeltaCommits(c)

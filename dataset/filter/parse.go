@@ -49,6 +49,7 @@ type node struct {
 	op     string   // =, <, <=, >, >=; with several values always =
 	values []literal
 	like   *pattern // of kindLike
+	at     int      // of kindIsNull: the offset of the word after IS
 	casts  bool     // see Expr.CastTexts
 	test   *test    // set by Bind
 }
@@ -262,11 +263,12 @@ func (p *parser) comparison() *node {
 	path := p.column()
 	switch {
 	case p.word("is"):
+		at := p.next.at
 		negative := p.word("not")
 		if !p.word("null") {
 			p.fail("NULL is expected")
 		}
-		return negate(&node{kind: kindIsNull, path: path}, negative)
+		return negate(&node{kind: kindIsNull, path: path, at: at}, negative)
 	case p.next.kind == tokenSign && p.next.text != ")":
 		return compare(path, p.operator(), p.value())
 	}

@@ -31,7 +31,7 @@ var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_
 var ofDelete = []string{"name", "where", "matching", "input_format", "wait", "catalog", "assume_safe_writers",
 	"will_regenerate_manifest", "writer_time_zone", "timeout", "csv_delimiter", "csv_quote", "csv_escape", "csv_no_header",
 	"csv_null", "csv_one_line", "csv_header", "csv_skip_lines", "csv_comment", "csv_boolean", "csv_trim", "encoding",
-	"decimal", "json_rows", "date_format", "timestamp_format"}
+	"decimal", "json_rows", "date_format", "timestamp_format", "merge_schema"}
 
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
 // key of the job, with which a cluster would not start it again. It returns nil for a job that needs a job file.

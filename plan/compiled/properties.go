@@ -117,3 +117,10 @@ func (j *Job) Operation() table.Mode {
 
 // OverwritesByName reports whether the job replaces only the files that fit its pattern with {value} or {input}.
 func (j *Job) OverwritesByName() bool { return j.Replaces == ReplaceAll && j.FileName.FromData() }
+
+// DeletesInOneDataset reports whether the user states that all files of a delete are one dataset, although their
+// columns differ.
+func (j *Job) DeletesInOneDataset() bool { return j.Rule == RemoveMatches && j.MergeSchema }
+
+// DeletesFiles reports whether the job expires snapshots or removes orphans.
+func (j *Job) DeletesFiles() bool { return j.ExpireSnapshots != "" || j.RemoveOrphans != "" }

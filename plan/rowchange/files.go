@@ -32,6 +32,7 @@ type plainFiles struct {
 	*planner
 	described *existing.DataSet
 	listed    []parquet.Found // a job with an input lists them only if it has keys to search for
+	opened    *footers.Input  // the files that find has read
 }
 
 func (d *plainFiles) columns() *existing.DataSet { return d.described }
@@ -57,6 +58,7 @@ func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyVal
 	if err != nil {
 		return s, err
 	}
+	d.opened = in
 	for i := range in.Files {
 		scope.AsStored(&in.Files[i], columns)
 	}

@@ -78,7 +78,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		p.note(model.CodeUnusedOption.Notef("--matching found no row for %s of %s; keys must match exactly, including "+
 			"case and spaces", model.NumberOf(result.Unmatched, "key"), p.job.Matching))
 	}
-	return found, result, nil
+	return found, result, p.checkOtherTables(ctx, d, &found, key, result.Stored)
 }
 
 // surveyKeys examines the files with the keys. They are read as if they were added to the dataset: with its types and

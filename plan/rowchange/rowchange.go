@@ -211,7 +211,10 @@ func (p *planner) findMatches(ctx context.Context, d dataset) (found stored, _ *
 		return found, nil, err
 	}
 	result, err := losers.Matches(ctx, p.Options, rows)
-	return found, result, err
+	if err != nil {
+		return found, nil, err
+	}
+	return found, result, p.checkOtherTables(ctx, d, &found, where.Columns(), result.Stored)
 }
 
 // findDuplicates finds the rows that a compaction with a key removes.

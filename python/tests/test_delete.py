@@ -172,3 +172,13 @@ def test_lists_with_an_unclear_key_are_refused(orders: Path, keys: object) -> No
     with pytest.raises(TypeError, match="matching"):
         sluice.delete(orders, matching=keys)
     assert rows(orders) == before
+
+
+def test_files_with_other_columns_are_one_dataset_if_stated(out: Path) -> None:
+    out.mkdir()
+    pl.DataFrame({"id": [1, 2], "mail": ["a", None]}).write_parquet(out / "customers.parquet")
+    pl.DataFrame({"id": [3], "code": ["DE"]}).write_parquet(out / "countries.parquet")
+    with pytest.raises(sluice.InvalidJobError, match="merge_schema"):
+        sluice.delete(out, "mail is null")
+    sluice.delete(out, "mail is null", merge_schema=True)
+    assert pl.read_parquet(out / "*.parquet")["id"].to_list() == [1]

@@ -1,6 +1,7 @@
 package guard_test
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -284,4 +285,38 @@ func TestAnOverwriteInPlaceLosesNothingSilently(t *testing.T) {
 		}
 		return s.Notes, nil
 	})
+}
+
+func TestSourcesOfOneDataset(t *testing.T) {
+	const web, app = "id bigint, url string, referrer string; 1,a,b", "id bigint, screen string, build string; 1,a,b"
+	oneDay := plantest.Files{"out/day=1/web.parquet": web, "out/day=1/app.parquet": app}
+	secondDay := plantest.Files{"out/day=2/web-2.parquet": web, "out/day=2/app-2.parquet": app}
+	gained := plantest.Files{"out/day=1/a.parquet": "id bigint, v string; 1,a",
+		"out/day=2/b.parquet": "id bigint, mail string; 1,a"}
+	const counted, lacks = "user: out is a folder of datasets...", "user: ...only because it has no column..."
+	for name, c := range map[string]struct {
+		files, more   plantest.Files
+		verb, refusal string
+	}{
+		"partitions":        {oneDay, nil, "mode: delete, where: day < 2", ""},
+		"also a column":     {oneDay, nil, "mode: delete, where: day < 2 and id = 1", counted},
+		"stated":            {oneDay, nil, "mode: delete, where: url is null, merge_schema: true", ""},
+		"recurring":         {oneDay, secondDay, "mode: delete, where: id = 1", ""},
+		"one of their days": {oneDay, secondDay, "mode: compact, unique_by: [id], where: day = 1", ""},
+		"a lacked column":   {oneDay, secondDay, "mode: delete, where: url is null", lacks},
+		"a further table": {oneDay, plantest.Files{"out/day=2/web.parquet": web},
+			"mode: delete, where: id = 1", counted},
+		"an own column": {gained, nil, "mode: delete, where: mail is null and day = 1", lacks},
+		"a gained column": {gained, plantest.Files{"out/day=3/c.parquet": "id bigint, v string, mail string; 1,a,b"},
+			"mode: delete, where: mail is null and day = 1", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			enter(t, c.files)
+			plantest.Write(t, c.more)
+			err := planning(t, "")(c.verb)
+			if got, ok := plantest.Matches("no error", err, cmp.Or(c.refusal, "no error")); !ok {
+				t.Errorf("got %s, want %q", got, c.refusal)
+			}
+		})
+	}
 }

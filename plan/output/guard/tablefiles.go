@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -38,6 +41,9 @@ var (
 
 // checkTableFiles refuses a folder with a file for each table, such as orders.parquet and customers.parquet.
 func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) (model.Notes, error) {
+	if job.DeletesInOneDataset() || deletesPartitions(job, files) {
+		return nil, nil
+	}
 	var named, others []parquet.Found
 	seen := map[string]bool{}
 	for _, f := range files {
@@ -50,7 +56,18 @@ func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files 
 	if len(named)+len(others) < 2 {
 		return nil, nil
 	}
-	kinds, err := existing.Schemas(ctx, fsys, slices.Concat(listing.SpreadWithEnds(named, maxSubjects), others), job)
+	recurs, err := recurringSubjects(ctx, fsys, job, files)
+	if err != nil {
+		return nil, err
+	}
+	// The first file with some columns stands for all, so a recurring one must come before others with its columns.
+	named = listing.SpreadWithEnds(named, maxSubjects)
+	sources := lists.Filter(named, func(f parquet.Found) bool { return recurs[subjectOf(f.RelPath)] })
+	named = lists.Filter(named, func(f parquet.Found) bool { return !recurs[subjectOf(f.RelPath)] })
+	if len(named)+len(others) == 0 {
+		return nil, nil
+	}
+	kinds, err := existing.Schemas(ctx, fsys, slices.Concat(sources, named, others), job)
 	if err != nil {
 		return nil, err
 	}
@@ -58,6 +75,9 @@ func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files 
 	var warnings model.Notes
 	for i, b := range tables {
 		for _, a := range tables[:i] {
+			if recurs[a.subject] && recurs[b.subject] {
+				continue
+			}
 			likely, possibly := areTwoTables(job, a, b)
 			if possibly && warnings == nil {
 				warnings = model.Notes{model.CodeDataRemoved.Warningf("%s and %s each have columns that the other "+
@@ -66,12 +86,56 @@ func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files 
 			}
 			if likely {
 				return nil, model.Failf(model.ReasonUser, "%s is a folder of datasets, because most columns of %s and %s "+
-					"differ, and a key or a condition would select rows in both: give each a directory of its own",
-					job.Out, a.path, b.path)
+					"differ, and a key or a condition would select rows in both: give each a directory of its own%s",
+					job.Out, a.path, b.path, OrMergeSchema(job))
 			}
 		}
 	}
 	return warnings, nil
+}
+
+// OrMergeSchema returns the end of the advice for files that seem to be several tables; "" unless the job is a delete.
+func OrMergeSchema(job *compiled.Job) string {
+	if job.Rule != compiled.RemoveMatches {
+		return ""
+	}
+	return ", or add --merge-schema if they are one dataset"
+}
+
+// deletesPartitions reports whether the condition of a delete tests only columns that each file has in its
+// directories. The user has then named what goes, whatever columns the files have.
+func deletesPartitions(job *compiled.Job, files []parquet.Found) bool {
+	where, err := filter.Parse(job.Where)
+	if job.Rule != compiled.RemoveMatches || err != nil {
+		return false
+	}
+	tested := where.Columns()
+	return !slices.ContainsFunc(files, func(f parquet.Found) bool {
+		return len(lists.Without(tested, hive.Names(f.RelPath))) > 0
+	})
+}
+
+// recurringSubjects returns the subjects that files have in several partitions. These are the sources of one dataset,
+// as web.parquet and app.parquet in each day.
+func recurringSubjects(ctx context.Context, fsys vfs.FS, job *compiled.Job,
+	files []parquet.Found) (_ map[string]bool, err error) {
+	if job.Partitions != "" { // the files are only those of the selected partitions
+		if files, err = existing.List(ctx, fsys, job.Out); err != nil {
+			return nil, err
+		}
+	}
+	recurs, first := map[string]bool{}, map[string]string{}
+	for _, f := range files {
+		isPlain := func(dir string) bool { return !strings.Contains(dir, "=") }
+		partition := path.Join(slices.DeleteFunc(strings.Split(path.Dir(f.RelPath), "/"), isPlain)...)
+		if partition == "" {
+			continue
+		}
+		subject := subjectOf(f.RelPath)
+		first[subject] = cmp.Or(first[subject], partition)
+		recurs[subject] = recurs[subject] || first[subject] != partition
+	}
+	return recurs, nil
 }
 
 // subjectOf returns the words in the name of a file that can name a table: orders for orders-2024-may.parquet.

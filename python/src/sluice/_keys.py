@@ -462,6 +462,7 @@ class DeleteOptions(TLSOptions, total=False):
     writer_time_zone: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
+    merge_schema: bool
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
     csv_delimiter: str
     csv_quote: str
