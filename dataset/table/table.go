@@ -85,6 +85,9 @@ type ReadOptions struct {
 	// append adds. Read then refuses a doubt about their values, for which it otherwise has a warning. DeleteRows and
 	// Upsert imply it.
 	Replaced bool
+	// DeletesFiles reports that the caller is going to expire snapshots or to remove orphans. Read then refuses a table
+	// whose files belong to another one, so that the job commits nothing before it is refused.
+	DeletesFiles bool
 	// NoFiles leaves out Snapshot.Files and Snapshot.Deletes.
 	NoFiles bool
 	// NoList leaves out the fields of the read list, for which a format may have to read old commits.

@@ -288,6 +288,12 @@ func (e *examination) table(ctx context.Context, ref locate.Ref) (err error) {
 	if err := e.refuseExcludedPart(); err != nil {
 		return err
 	}
+	if e.o.Job.RemoveOrphans != "" && ref.Format == model.TableIceberg {
+		// The search for orphans comes after the jobs, which must not commit to a table that it would refuse as a copy.
+		if _, err := t.Read(ctx, table.ReadOptions{NoFiles: true, NoList: true, DeletesFiles: true}); err != nil {
+			return err
+		}
+	}
 	e.Snapshots = int64(len(s.Versions))
 	if !e.o.DryRun {
 		e.noteEnded(work.CollectAt(ctx, e.fsys, tablejob.Home(s), ref, e.job.Catalog, e.sweep()))

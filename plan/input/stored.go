@@ -57,7 +57,8 @@ func storedRows(ctx context.Context, r survey.Request, out output.Output) (s *su
 
 func storedInTable(ctx context.Context, r survey.Request, out output.Output) (*survey.Survey, error) {
 	// With Replaced, a doubt about the stored values is an error: it is one about their keys.
-	s, err := out.Snapshot(ctx, r.FS, &r.Job, table.ReadOptions{Mode: r.Job.Operation(), NoFiles: true, Replaced: true})
+	s, err := out.Snapshot(ctx, r.FS, &r.Job, table.ReadOptions{Mode: r.Job.Operation(), NoFiles: true, Replaced: true,
+		DeletesFiles: r.Job.DeletesFiles()})
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,9 @@ func (t *Table) Expire(ctx context.Context, o table.ExpireOptions) (table.Expiry
 	if !m.permitsRemoval() {
 		return result, nil
 	}
+	if err := t.checkNoCopy(ctx, m); err != nil {
+		return result, err
+	}
 	records, err := t.expiryRecords(ctx, m)
 	if err != nil {
 		return result, err

@@ -48,6 +48,9 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 	if !m.permitsRemoval() {
 		return nil, t.refuse("it has gc.enabled=false, so other tables may use its files")
 	}
+	if err := t.checkNoCopy(ctx, m); err != nil {
+		return nil, err
+	}
 	dirs, err := t.ownDirectories(m)
 	if err != nil {
 		return nil, err

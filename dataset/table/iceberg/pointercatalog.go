@@ -31,6 +31,8 @@ type pointer interface {
 	SetUp(context.Context) error
 	// NewLocation returns the directory for a new table.
 	NewLocation(context.Context) (string, error)
+	// Warehouse returns the directory that the catalog has for its tables; "" if none is known.
+	Warehouse() string
 	// Others returns the names of all other tables in the database, by their current locations.
 	Others(context.Context) (map[string]string, error)
 }

@@ -53,6 +53,11 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 		if err != nil {
 			return nil, err
 		}
+		if o.DeletesFiles && m.permitsRemoval() {
+			if err := t.checkNoCopy(ctx, m); err != nil {
+				return nil, err
+			}
+		}
 		s, err := t.read(ctx, m, o)
 		// A file is missing without a fault if another writer has committed and expired the snapshot meanwhile.
 		repeated := previous != nil && idOf(previous.main) == idOf(m.main)

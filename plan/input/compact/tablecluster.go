@@ -19,7 +19,7 @@ import (
 
 // read sets the snapshot, with the bounds of the clustering columns. Those of a Delta table are the default of the job.
 func (t *tableSelection) read(ctx context.Context, selector table.Selector) (err error) {
-	o := table.ReadOptions{Mode: t.job.Operation(), StatsOf: t.job.ClusterBy}
+	o := table.ReadOptions{Mode: t.job.Operation(), StatsOf: t.job.ClusterBy, DeletesFiles: t.job.DeletesFiles()}
 	if len(o.StatsOf) == 0 { // a selector drops the bounds
 		o.Select = selector
 	}

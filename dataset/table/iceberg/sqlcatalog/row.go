@@ -167,3 +167,6 @@ func (r *Row) NewLocation(ctx context.Context) (string, error) {
 	}
 	return strings.TrimRight(c.warehouse, "/") + "/" + r.namespace + "/" + r.table, nil
 }
+
+// Warehouse returns the directory of new namespaces; "" if none is known.
+func (r *Row) Warehouse() string { return r.catalog.warehouse }
