@@ -99,8 +99,8 @@ func NamedAfterValues(c *model.JobConf, partitions []string) func(file string) b
 	return namedAfter(c, model.ValuePart, lists.Of(partitions, valueName))
 }
 
-// namedAfter returns the test for the paths in which a part of the pattern is one of some texts. There can be a million
-// texts, which no regular expression holds.
+// namedAfter returns the test for the paths in which a part of the pattern is one of some texts. There can be a
+// million texts, which no regular expression holds.
 func namedAfter(c *model.JobConf, part string, texts []string) func(file string) bool {
 	if strings.HasPrefix(string(c.Spec.FileName), part) {
 		texts = lists.Of(texts, visible)

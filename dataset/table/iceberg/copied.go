@@ -15,7 +15,7 @@ import (
 // Iceberg's metadata and the rows of a SQL catalog have absolute paths. So the catalog in a copy of a warehouse leads
 // to the files of the original, whose own catalog learns of no commit there.
 
-// checkNoCopy refuses to delete files of a table whose location is outside of the catalog's warehouse, if the warehouse
+// checkNoCopy refuses to delete files of a table whose location is outside the catalog's warehouse, if the warehouse
 // has a copy of its metadata. m is the result of the last load.
 func (t *Table) checkNoCopy(ctx context.Context, m *metadata) error {
 	c, isSQL := t.catalog.(*pointerCatalog)

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// A dataset for machine learning has its subsets in one folder, and only the names of the files tell them apart. Merged
+// A dataset for machine learning has its subsets in one folder, and only the file names tell them apart. Merged
 // files would train a model on its test rows. So each job merges one subset, and its files begin with the same word.
 
 // subsetWords matches the word that names a subset.

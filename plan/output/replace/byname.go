@@ -70,5 +70,5 @@ func byName(s Findings, r layout.Replacement, old []layout.OldFile) (_ layout.Re
 func ForeseeProject(j *layout.Job, written []layout.PartitionRows) error {
 	paths := lists.Of(written, func(p layout.PartitionRows) string { return p.Key.Path })
 	isNamed, reusesNames := sink.NamedAfterValues(&j.Conf, paths), j.Conf.Spec.FileName.LacksUUID()
-	return publish.CheckRewritten(&j.Replacement, &j.Conf, func(file string) bool { return reusesNames && isNamed(file) })
+	return publish.CheckRewritten(&j.Replacement, &j.Conf, func(f string) bool { return reusesNames && isNamed(f) })
 }
