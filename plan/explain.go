@@ -30,6 +30,9 @@ func (p *Plan) Explain(ctx context.Context, threads int, exact bool) (e layout.E
 		in.Job.Notes = slices.Concat(in.Job.Notes, notesOnAside(p.Landing.Receipt()))
 	}
 	nothing := cmp.Or(p.Tasks.Nothing, p.Nothing, p.Changes.Nothing)
+	if p.Compacted.Tidies {
+		nothing = "no file is merged"
+	}
 	if nothing != "" || p.Schema == nil {
 		e = layout.Explanation{Nothing: nothing, Input: p.Job.Input, Out: p.Job.Out}
 		e.AddNotes(in.Job.Notes...)
