@@ -37,6 +37,10 @@ func TestAQueryKeepsTheInstantsOfSpark(t *testing.T) {
 	if printed := r.stdout + r.stderr; !strings.Contains(printed, "times without a zone in d, which") {
 		t.Errorf("got %s, want a note on the column d alone", printed)
 	}
+	r = s.must("query 'select make_timestamp(epoch_us(ts)) as n, ts::timestamp_ms as c from o' --input o=o --out casts")
+	if printed := r.stdout + r.stderr; !strings.Contains(printed, "times without a zone in n, c, which") {
+		t.Errorf("got %s, want a note on both columns", printed)
+	}
 }
 
 func TestAnOutputWithoutZonesTakesTheInstantsOfSpark(t *testing.T) {

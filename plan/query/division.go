@@ -12,7 +12,8 @@ import (
 func (a *analysis) division() (*Division, error) {
 	tables := a.findTables()
 	d := &Division{Query: a.sql, Ordered: a.unchanged.ordered, Result: a.unchanged.result, Note: a.note}
-	d.Origins = originsOf(a.unchanged.bound, len(d.Result))
+	d.Origins = originsOf(a.unchanged.bound, len(d.Result), false)
+	d.Sources = originsOf(a.unchanged.bound, len(d.Result), true)
 	if a.oneTaskReason != "" {
 		return a.undivided(d, tables, a.oneTaskReason)
 	}

@@ -25,14 +25,17 @@ var selecting = []string{"min", "max", "first", "last", "any_value", "arbitrary"
 type tracer struct {
 	ctes map[uint64][]Origins
 	lost bool // the plan has an operator whose columns are not known
+	// computes states that the result of a function has the origins of its arguments.
+	computes bool
 }
 
 // originsOf returns the origins of each column of a plan that is not optimized; nil if they are not known.
-func originsOf(plan *operator, numColumns int) []Origins {
+// With computes, they include the columns from which it is computed.
+func originsOf(plan *operator, numColumns int, computes bool) []Origins {
 	if plan == nil {
 		return nil
 	}
-	t := &tracer{ctes: map[uint64][]Origins{}}
+	t := &tracer{ctes: map[uint64][]Origins{}, computes: computes}
 	if columns := t.columns(plan); !t.lost && len(columns) == numColumns {
 		return columns
 	}
@@ -71,15 +74,18 @@ func (t *tracer) derived(o *operator, in [][]Origins) []Origins {
 	t.lost = t.lost || err != nil
 	switch o.Type {
 	case "LOGICAL_PROJECTION":
-		return originsOfAll(list, in[0])
+		return t.originsOfAll(list, in[0])
 	case "LOGICAL_FILTER", "LOGICAL_ORDER_BY":
 		return pick(in[0], o.ProjectionMap)
 	case "LOGICAL_DISTINCT", "LOGICAL_LIMIT", "LOGICAL_TOP_N", "LOGICAL_SAMPLE", "LOGICAL_EXCEPT", "LOGICAL_INTERSECT":
 		return in[0]
 	case "LOGICAL_WINDOW", "LOGICAL_UNNEST":
+		if t.computes {
+			return slices.Concat(in[0], t.originsOfAll(list, in[0]))
+		}
 		return slices.Concat(in[0], make([]Origins, len(list)))
 	case "LOGICAL_AGGREGATE_AND_GROUP_BY":
-		return slices.Concat(originsOfAll(o.aggregate.Groups, in[0]), originsOfAll(list, in[0]),
+		return slices.Concat(t.originsOfAll(o.aggregate.Groups, in[0]), t.originsOfAll(list, in[0]),
 			make([]Origins, len(o.aggregate.GroupingFunctions)))
 	case "LOGICAL_UNION":
 		columns := make([]Origins, len(in[0]))
@@ -123,28 +129,35 @@ func scanned(o *operator) []Origins {
 	return pick(columns, o.scan.ProjectionIDs)
 }
 
-func originsOfAll(list []expression, in []Origins) []Origins {
+func (t *tracer) originsOfAll(list []expression, in []Origins) []Origins {
 	columns := make([]Origins, len(list))
 	for i := range list {
-		columns[i] = originsOfExpression(&list[i], in)
+		columns[i] = t.originsOfExpression(&list[i], in)
 	}
 	return columns
 }
 
-func originsOfExpression(e *expression, in []Origins) (found Origins) {
+func (t *tracer) originsOfExpression(e *expression, in []Origins) (found Origins) {
 	if i := copiedColumn(e); i >= 0 && i < len(in) {
 		return in[i]
 	}
 	var field string
 	switch name := e.Function.name(); {
 	case e.Type == "OPERATOR_COALESCE":
-		return slices.Concat(originsOfAll(e.Children, in)...)
+		return slices.Concat(t.originsOfAll(e.Children, in)...)
 	case slices.Contains(selecting, name) && len(e.Children) > 0 && e.Children[0].ReturnType.ID == e.ReturnType.ID:
-		return originsOfExpression(&e.Children[0], in)
+		return t.originsOfExpression(&e.Children[0], in)
 	case name == "struct_extract" && len(e.Children) == 2 && e.Children[1].Value != nil &&
 		json.Unmarshal(e.Children[1].Value.Value, &field) == nil:
-		for _, o := range originsOfExpression(&e.Children[0], in) {
+		for _, o := range t.originsOfExpression(&e.Children[0], in) {
 			found = append(found, Origin{Table: o.Table, Path: append(slices.Clip(o.Path), field)})
+		}
+	case t.computes:
+		for _, o := range slices.Concat(t.originsOfAll(e.Children, in)...) { // repeated ones could double at each level
+			same := func(other Origin) bool { return o.Table == other.Table && slices.Equal(o.Path, other.Path) }
+			if !slices.ContainsFunc(found, same) {
+				found = append(found, o)
+			}
 		}
 	}
 	return found

@@ -91,6 +91,8 @@ type Division struct {
 	Result []Column
 	// Origins has an element for each column of Result; it is nil if DuckDB's plan does not show them.
 	Origins []Origins
+	// Sources are like Origins, but include the arguments of the functions that compute a column.
+	Sources []Origins
 	Why     []string // one line for each decision
 	// Note is something that the user should know, or empty.
 	Note string

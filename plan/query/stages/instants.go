@@ -6,12 +6,12 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
-	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/duckdb/sqltype"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -37,8 +37,8 @@ const (
 // keepInstants makes the last step write the columns that carry INT96 timestamps as instants.
 func (j *Queries) keepInstants(ctx context.Context, read []inputColumn, last *step) error {
 	isInt96 := func(c inputColumn) bool { return slices.Contains(j.int96Leaves(c.table, c.name), true) }
-	hasLocal := func(c query.Column) bool { return slices.Contains(leafNames(c.Type), localType) }
-	if last.Exec != "" || !slices.ContainsFunc(read, isInt96) || !slices.ContainsFunc(last.division.Result, hasLocal) {
+	if last.Exec != "" || !slices.ContainsFunc(read, isInt96) ||
+		!slices.ContainsFunc(last.division.Result, hasLocalTimes) {
 		return nil
 	}
 	carried, err := j.resultWith(ctx, secondsType)
@@ -61,10 +61,16 @@ func (j *Queries) keepInstants(ctx context.Context, read []inputColumn, last *st
 	return j.followLocalOutput(ctx, last, plain)
 }
 
-// int96Leaves reports for each leaf in a column of an input whether it is INT96.
-func (j *Queries) int96Leaves(table, column string) (leaves []bool) {
+func hasLocalTimes(c query.Column) bool {
+	return slices.ContainsFunc(leafNames(c.Type), func(name string) bool {
+		return slices.Contains([]string{localType, secondsType, "TIMESTAMP_MS", "TIMESTAMP_NS"}, name)
+	})
+}
+
+// int96Leaves reports for each leaf in a column of an input, or in a field of it, whether it is INT96.
+func (j *Queries) int96Leaves(table string, path ...string) (leaves []bool) {
 	for _, leaf := range parquet.Leaves(j.inputs[table].Schema.Columns) {
-		if strings.EqualFold(declared.Top(leaf.SchemaNode()).Name(), column) {
+		if own := leaf.ColumnPath(); len(own) >= len(path) && slices.EqualFunc(own[:len(path)], path, strings.EqualFold) {
 			leaves = append(leaves, leaf.PhysicalType() == arrowparquet.Types.Int96)
 		}
 	}
@@ -81,27 +87,26 @@ func (j *Queries) resultWith(ctx context.Context, instead string) ([]query.Colum
 	})
 }
 
-// noteComputedTimes adds a note on the timestamps without a zone that the queries make of INT96.
-func (j *Queries) noteComputedTimes(ctx context.Context, last *step) (err error) {
-	var zoned []query.Column
+// noteComputedTimes adds a note on the timestamps without a zone that the queries make of INT96. The plan shows their
+// sources also if a cast or a number has removed the zone, and the types show them in operators that it hides.
+func (j *Queries) noteComputedTimes(ctx context.Context, last *step) error {
+	withZones := sync.OnceValues(func() ([]query.Column, error) { return j.resultWith(ctx, instantType) })
+	isInt96 := func(o query.Origin) bool { return slices.Contains(j.int96Leaves(o.Table, o.Path...), true) }
 	var names []string
-	asked := false
 	for i, c := range last.division.Result {
 		written := query.Column{Type: cmp.Or(last.result.as[i], c.Type)}
-		if !slices.Contains(leafNames(written.Type), localType) {
+		if !hasLocalTimes(written) {
 			continue
 		}
-		if !asked {
-			asked = true
-			if zoned, err = j.resultWith(ctx, instantType); err != nil {
-				return err
-			}
+		if len(leafNames(c.Type)) == 1 && slices.ContainsFunc(j.sources(last, i), isInt96) {
+			names = append(names, c.Name)
+			continue
 		}
-		// A cast to TIMESTAMP hides the zone, but is no part of DuckDB's plan.
-		isCast := c.Type == localType && slices.ContainsFunc(j.origins(last, i), func(o query.Origin) bool {
-			return slices.Equal(j.int96Leaves(o.Table, o.Path[0]), []bool{true})
-		})
-		if isCast || zoned == nil || slices.Contains(becoming(written, zoned, i, instantType), true) {
+		zoned, err := withZones()
+		if err != nil {
+			return err
+		}
+		if zoned == nil || slices.Contains(becoming(written, zoned, i, instantType), true) {
 			names = append(names, c.Name)
 		}
 	}

@@ -11,11 +11,20 @@ import (
 )
 
 // origins returns the columns of the inputs whose values a column of a step has unchanged, also through earlier steps.
-func (j *Queries) origins(s *step, column int) (found query.Origins) {
-	if s.division.Origins == nil {
+func (j *Queries) origins(s *step, column int) query.Origins {
+	return j.trace(s, column, func(d *query.Division) []query.Origins { return d.Origins })
+}
+
+// sources is origins with the columns from which a column is computed.
+func (j *Queries) sources(s *step, column int) query.Origins {
+	return j.trace(s, column, func(d *query.Division) []query.Origins { return d.Sources })
+}
+
+func (j *Queries) trace(s *step, column int, of func(*query.Division) []query.Origins) (found query.Origins) {
+	if of(s.division) == nil {
 		return nil
 	}
-	for _, o := range s.division.Origins[column] {
+	for _, o := range of(s.division)[column] {
 		if j.inputs[o.Table] != nil {
 			found = append(found, o)
 			continue
@@ -26,7 +35,7 @@ func (j *Queries) origins(s *step, column int) (found query.Origins) {
 			if earlier.Name != o.Table || i < 0 {
 				continue
 			}
-			for _, from := range j.origins(earlier, i) {
+			for _, from := range j.trace(earlier, i, of) {
 				found = append(found, query.Origin{Table: from.Table, Path: slices.Concat(from.Path, o.Path[1:])})
 			}
 		}
