@@ -2,6 +2,9 @@ package main
 
 import (
 	"bytes"
+	"encoding/binary"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -67,4 +70,27 @@ func TestWrongBoundsChangeNoResult(t *testing.T) {
 	s.payments("in/a.parquet", "an unknown writer", 2)
 	s.must("delete in --where 'amount > 0'")
 	s.wantData("in", "amount DECIMAL(38,0)", "-1")
+}
+
+func TestOnlyTheTimesOfATableDropAFileUnread(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "in.csv", "id,ts\n1,2024-03-10T02:30:00Z\n2,2024-03-11T02:30:00Z\n")
+	must(t, "repartition", "in.csv", "--format", "delta", "--out", "events")
+	files, err := filepath.Glob("events/*.parquet")
+	if err != nil || len(files) != 1 {
+		t.Fatalf("got the files %q, %v", files, err)
+	}
+	content, err := os.ReadFile(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	footer := len(content) - 8 - int(binary.LittleEndian.Uint32(content[len(content)-8:]))
+	copy(content[4:footer], bytes.Repeat([]byte{0xff}, footer))
+	writeFile(t, files[0], string(content))
+	if r := sluice(t, "delete", "events", "--where", "id > 0"); !strings.Contains(r.stderr, "corrupt page") {
+		t.Errorf("got %s%s, want the delete to read the damaged ids", r.stdout, r.stderr)
+	}
+	if got := must(t, "delete", "events", "--where", "ts < '2025-01-01'"); !strings.Contains(got, "2 removed") {
+		t.Errorf("got %s, want both rows removed", got)
+	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/spark"
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -36,8 +35,6 @@ type dataset interface {
 	// find opens the files that may have a row for a condition; all if it is "". They are read as some columns, whose
 	// values have the meaning that kv states.
 	find(ctx context.Context, columns *schema.Schema, kv keyValue, where string) (stored, error)
-	// proven returns losers.Rows.Proven for the files that find has opened.
-	proven(where *filter.Expr) (map[string]bool, error)
 	// withColumns returns the rows of a result of find with other columns.
 	withColumns(found *stored, columns *schema.Schema) (losers.Rows, error)
 	// rewriting returns the configuration of the tasks that write some results of find again, and these files as the
@@ -56,6 +53,8 @@ type stored struct {
 	categories []string
 	// declared has the columns that Spark may pad with spaces.
 	declared spark.DeclaredTypes
+	// proven is losers.Rows.Proven.
+	proven map[string]bool
 }
 
 // set sets the files.
@@ -72,7 +71,7 @@ func (s *stored) set(files []layout.File, old func(*layout.File) layout.OldFile)
 }
 
 func (s *stored) rows() losers.Rows {
-	return losers.Rows{Conf: &s.conf, Chunks: losers.ChunksOf(s.files)}
+	return losers.Rows{Conf: &s.conf, Chunks: losers.ChunksOf(s.files), Proven: s.proven}
 }
 
 // datasetOf returns the output of the job, whose columns the survey has examined.

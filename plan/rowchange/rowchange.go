@@ -206,11 +206,7 @@ func (p *planner) findMatches(ctx context.Context, d dataset) (found stored, _ *
 	if err := p.compareAsSpark(where, columns, &found); err != nil {
 		return found, nil, err
 	}
-	rows := found.rows()
-	if rows.Proven, err = d.proven(where); err != nil {
-		return found, nil, err
-	}
-	result, err := losers.Matches(ctx, p.Options, rows)
+	result, err := losers.Matches(ctx, p.Options, found.rows())
 	if err != nil {
 		return found, nil, err
 	}

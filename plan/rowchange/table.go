@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/compact"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
@@ -32,6 +33,8 @@ type tableFiles struct {
 	// snapshot is that of the survey with the files that find has read, and entries has these by their locations.
 	snapshot *table.Snapshot
 	entries  map[string]*table.File
+	// proven has the files whose rows all match the condition of a delete.
+	proven map[string]bool
 }
 
 func (d *tableFiles) columns() *existing.DataSet { return d.described }
@@ -53,6 +56,7 @@ func (d *tableFiles) find(ctx context.Context, columns *schema.Schema, _ keyValu
 	if err != nil {
 		return s, err
 	}
+	s.proven = d.proven
 	var l listing.Listing
 	d.entries = make(map[string]*table.File, len(chosen))
 	for _, f := range chosen {
@@ -103,7 +107,7 @@ func (d *tableFiles) withColumns(found *stored, columns *schema.Schema) (_ loser
 	return s.rows(), err
 }
 
-// choose reads the files of the table that may have a row for a condition, and sets snapshot.
+// choose reads the files of the table that may have a row for a condition, and sets snapshot and proven.
 //
 // They can be of a later version than the base of the commit. That is safe, because the commit examines all changes
 // since its base.
@@ -112,6 +116,10 @@ func (d *tableFiles) choose(ctx context.Context, where string) ([]*table.File, e
 	var err error
 	if o.StatsOf, o.Select, err = source.WithRows(where); err != nil {
 		return nil, err
+	}
+	if d.job.Rule == compiled.RemoveMatches && d.job.Matching == "" && where != "" {
+		d.proven = map[string]bool{}
+		o.Select = proving(o.Select, where, d.proven)
 	}
 	if d.job.Partitions != "" {
 		o.Select = prune.InPartitions(d.job.Partitions)
