@@ -1330,9 +1330,9 @@ type JobID = model.JobID
 //	// is a *SpecError. Call Normalize first.
 //	func (s *JobSpec) Validate() error
 //
-//	// Version returns the version that a coordinator must read to run the job with all its options. With exclusive it is
-//	// the version that every member of the cluster must be known to read.
-//	func (s *JobSpec) Version(exclusive bool) int
+//	// Version returns the version that a coordinator must read to run the job with all its options. The argument has no
+//	// effect, and remains for the callers of earlier releases.
+//	func (s *JobSpec) Version(bool) int
 //
 //	// Waits returns whether the job waits for its output, and how long; 0 means without a limit.
 //	func (s *JobSpec) Waits() (limit time.Duration, ok bool)
@@ -1396,7 +1396,7 @@ const (
 //		Warnings []string
 //		// NoteDetails are these warnings with their codes.
 //		NoteDetails Notes
-//		// WaitsFor is why a job that is being planned waits for other jobs; Detail has it, too. See Waiting.
+//		// WaitsFor is why a job waits for other jobs, or for an upgrade of the cluster; Detail has it, too. See Waiting.
 //		WaitsFor string
 //		// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 //		TraceParent string
@@ -1425,10 +1425,11 @@ const (
 //	// AllWarnings returns the warnings of the status with their codes, also if an older coordinator has sent it.
 //	func (s *JobStatus) AllWarnings() Notes
 //
-//	// SetWaiting states why a job or the run of a schedule waits for other jobs.
+//	// SetWaiting states why a job or the run of a schedule waits for other jobs, or for an upgrade.
 //	func (s *JobStatus) SetWaiting(why string)
 //
-//	// Waiting returns why the plan of a job waits for other jobs; "" if it does not. It also works with older coordinators.
+//	// Waiting returns why a job waits for other jobs or for an upgrade; "" if it does not. It also works with older
+//	// coordinators.
 //	func (s *JobStatus) Waiting() string
 type JobStatus = model.JobStatus
 

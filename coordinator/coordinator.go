@@ -72,11 +72,9 @@ type Config struct {
 	Core core.Config
 	Log  Log
 	Work Work
-	// AllRead returns an error if another coordinator of the cluster cannot read journal entries of a version. It is
-	// called before such entries are written, by any goroutine. nil means that there are no others.
-	AllRead func(version int) error
-	// NoneOlder is AllRead without the coordinators whose version is not known.
-	NoneOlder func(version int) error
+	// Older returns the addresses of the other coordinators that are known not to read journal entries of a version, in
+	// order. Any goroutine may call it, and it must return quickly. nil means that there are no others.
+	Older func(version int) []string
 	// LacksKey reports whether the output of an append with a key is known not to have this key, or may lack one of its
 	// partitions; for the mode error, whether the output is known to be empty. Any goroutine may call it.
 	// nil means that it is never known.
@@ -151,6 +149,7 @@ func New(c Config) (*Coordinator, error) {
 	if err := c.Core.Validate(); err != nil {
 		return nil, err
 	}
+	c.Core.Older.Addrs = c.older(core.Version)
 	c.Work = isolatedWork{c.Work, c.Logger}
 	co := &Coordinator{
 		plans: map[model.JobID]planning{}, inspections: map[uint64]chan<- core.InspectionEnded{},
@@ -195,6 +194,9 @@ func (co *Coordinator) Run(ctx context.Context) error {
 	co.work = clock.Like(co.work, ctx)
 	if co.records != nil {
 		co.workers.Go(func() { co.records.run(co.work) })
+	}
+	if co.c.Older != nil {
+		co.workers.Go(co.watchOlder)
 	}
 	co.adopt(ctx)
 	err := co.loop(ctx)
@@ -397,11 +399,6 @@ func (co *Coordinator) reportEnded(actions []core.Action) {
 			co.c.Ended(st)
 		}
 	}
-}
-
-// allRead reports whether all coordinators of the cluster can read the entries of a job that continues another one.
-func (co *Coordinator) allRead() bool {
-	return co.c.AllRead == nil || co.c.AllRead(model.VersionContinues) == nil
 }
 
 // enqueue queues an event without waiting until it is handled. If the event loop has ended, the event is dropped, as in

@@ -65,23 +65,6 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 	return job, err
 }
 
-// membersKnow returns an error if another coordinator of the cluster would ignore an option of a job.
-func (co *Coordinator) membersKnow(spec *model.JobSpec) error {
-	if v := spec.Version(true); v > model.VersionFirst && co.c.AllRead != nil {
-		if err := co.c.AllRead(v); err != nil {
-			return err
-		}
-	}
-	v := spec.Version(false)
-	if spec.PlanChoosesLayout() {
-		v = max(v, model.VersionPageOrder)
-	}
-	if v > model.VersionFirst && co.c.NoneOlder != nil {
-		return co.c.NoneOlder(v)
-	}
-	return nil
-}
-
 // keyTimeout limits the search for a key while a job is submitted: a client repeats its call after three seconds.
 const keyTimeout = 2 * time.Second
 

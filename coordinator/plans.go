@@ -45,13 +45,6 @@ func (co *Coordinator) plan(a core.PlanJob) {
 	co.plans[a.Job] = planning{stop: stop, meter: m}
 	co.workers.Go(func() {
 		defer stop()
-		// An ordinary job must not stop an older coordinator, also not one whose version is unknown.
-		if co.c.AllRead != nil && co.c.AllRead(model.VersionOwnSlices) != nil {
-			a.OwnSlices = false
-		}
-		if co.c.Core.OneProcess || (co.c.AllRead != nil && co.c.AllRead(model.FeatureSlices.Version()) != nil) {
-			a.Slices = false
-		}
 		p, err := unlessAbandoned(ctx, m, func() (layout.Job, error) {
 			return co.c.Work.Plan(ctx, a, slots, memory)
 		})
@@ -60,8 +53,7 @@ func (co *Coordinator) plan(a core.PlanJob) {
 		if err != nil {
 			answer = core.PlanFailed{Job: a.Job, Failure: *model.AsFailure(err, model.ReasonInternal)}
 		} else {
-			mayPack := !co.c.Core.OneProcess && (co.c.AllRead == nil || co.c.AllRead(model.VersionScale) == nil)
-			answer = core.Planned{Job: a.Job, Plan: p}.Prepared(mayPack)
+			answer = core.Planned{Job: a.Job, Plan: p}.Prepared(!co.c.Core.OneProcess)
 		}
 		co.enqueueThen(answer, func(*core.Core) { delete(co.plans, a.Job) })
 	})

@@ -2,8 +2,6 @@ package executor
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -93,10 +91,4 @@ func (e *Executor) stopInspections(job model.JobID) {
 			delete(e.inspections, in)
 		}
 	}
-}
-
-// features returns the features that the executor announces.
-func (e *Executor) features() []model.Feature {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(model.Features)),
-		func(f model.Feature) bool { return f == model.FeatureInspections && e.c.Inspect == nil })
 }

@@ -1,8 +1,6 @@
 package executor
 
 import (
-	"slices"
-
 	"github.com/sluice-engine/sluice/internal/timezone"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -11,7 +9,7 @@ import (
 // checkZones refuses a plan of release 0.6.0 with a time zone whose rules have changed. The other processes of such a
 // job take the rules from their machines, so the day of a row would depend on who reads it.
 func checkZones(conf *model.JobConf) error {
-	if slices.Contains(conf.Features, model.FeatureTimeZones) {
+	if conf.Means(model.FeatureTimeZones) { // the coordinator has compared the rules
 		return nil
 	}
 	for _, zone := range layout.Zones(conf) {

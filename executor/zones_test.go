@@ -14,9 +14,13 @@ func TestAnOlderPlanIsRefusedOnlyIfItsZoneHasChanged(t *testing.T) {
 		if err := checkZones(conf); (err != nil) != changed {
 			t.Errorf("%s: got %v, want a refusal: %t", zone, err, changed)
 		}
-		conf.Features = []model.Feature{model.FeatureTimeZones}
-		if err := checkZones(conf); err != nil {
-			t.Errorf("%s in a new plan: %v", zone, err)
+		for _, later := range []model.JobConf{
+			{Features: []model.Feature{model.FeatureTimeZones}}, {Version: model.CurrentVersion},
+		} {
+			later.Partitioning = conf.Partitioning
+			if err := checkZones(&later); err != nil {
+				t.Errorf("%s in a later plan: %v", zone, err)
+			}
 		}
 	}
 }

@@ -144,7 +144,7 @@ type JobStatus struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// NoteDetails are these warnings with their codes.
 	NoteDetails Notes `json:"note_details,omitempty"`
-	// WaitsFor is why a job that is being planned waits for other jobs; Detail has it, too. See Waiting.
+	// WaitsFor is why a job waits for other jobs, or for an upgrade of the cluster; Detail has it, too. See Waiting.
 	WaitsFor string `json:"waits_for,omitempty"`
 	// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 	TraceParent string `json:"traceparent,omitempty"`
@@ -220,11 +220,15 @@ type ExecutorStatus struct {
 	ScratchShare int64 `json:"scratch_share,omitempty"`
 }
 
-// SetWaiting states why a job or the run of a schedule waits for other jobs.
+// SetWaiting states why a job or the run of a schedule waits for other jobs, or for an upgrade.
 func (s *JobStatus) SetWaiting(why string) { s.WaitsFor, s.Detail = why, "waiting: "+why }
 
-// Waiting returns why the plan of a job waits for other jobs; "" if it does not. It also works with older coordinators.
+// Waiting returns why a job waits for other jobs or for an upgrade; "" if it does not. It also works with older
+// coordinators.
 func (s *JobStatus) Waiting() string {
+	if s.State == JobRunning && s.Schedule == nil {
+		return s.WaitsFor
+	}
 	if s.State != JobPlanning {
 		return ""
 	}

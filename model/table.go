@@ -149,8 +149,7 @@ type TableWriting struct {
 	// shown that these rows are deletes, so masks leave them out.
 	HasDeletes bool `json:"has_deletes,omitempty"`
 	// BloomFilters are those that the table specifies, in addition to JobSpec.BloomFilter. GroupRows is its limit for the
-	// rows of a row group, or 0. StatedGroupBytes reports that it specifies their size. Executors that ignore these write
-	// the same rows, so they need no feature.
+	// rows of a row group, or 0. StatedGroupBytes reports that it specifies their size.
 	BloomFilters     []LeafBloom `json:"bloom_filters,omitempty"`
 	GroupRows        int64       `json:"group_rows,omitempty"`
 	StatedGroupBytes bool        `json:"stated_group_bytes,omitempty"`

@@ -122,7 +122,13 @@ type JobConf struct {
 	// have SlicesAll. They determine how finely these tasks sample their keys and cut their pieces; 0 is unknown.
 	SortedBytes  int64 `json:"sorted_bytes,omitempty"`
 	LargestBytes int64 `json:"largest_bytes,omitempty"`
-	// Features are the features that the tasks need from an executor.
+	// OrderedMins states that SplitChunk.SortMin is a key in the order of SortOrders, because the user has given that
+	// order. If it comes from a table or from the files of a compaction, SortMin is the key of the least value.
+	OrderedMins bool `json:"ordered_mins,omitempty"`
+	// Version is the CurrentVersion of the planner. Tasks go only to executors that are at least as new. It is 0 in the
+	// plans of releases up to 0.8.0.
+	Version int `json:"version,omitempty"`
+	// Features are those that an executor must announce to get the tasks.
 	Features []Feature `json:"features,omitempty"`
 
 	Out        string `json:"out"`         // absolute output directory
@@ -171,6 +177,8 @@ type Reading struct {
 	Renames Renames `json:"renames,omitempty"`
 	// FromTable is set if the files are those of a table.
 	FromTable *TableReading `json:"from_table,omitempty"`
+	// Rewrites states that the job writes files of the dataset again, even if these have no rows and so no split.
+	Rewrites bool `json:"rewrites,omitempty"`
 	// Declared is Forms.Declared as JSON for the files of the dataset that the job writes again.
 	Declared []byte `json:"declared,omitempty"`
 	// Deletes is set only for the search among the new rows of an upsert. Tasks get masks instead.

@@ -111,8 +111,8 @@ func TestOnlyExpressionsNeedANewerCoordinator(t *testing.T) {
 		{JobSpec{SortWithin: list("ts asc")}, "asc and desc in --sort-within"},
 	} {
 		got := strings.Join(c.spec.OptionsAfter(VersionRepairs), ", ")
-		if isNew := c.spec.Version(true) == VersionPageOrder; got != c.want || isNew != (c.want != "") {
-			t.Errorf("job %d: got %q and version %d, want %q", i, got, c.spec.Version(true), c.want)
+		if isNew := c.spec.Version(false) == VersionPageOrder; got != c.want || isNew != (c.want != "") {
+			t.Errorf("job %d: got %q and version %d, want %q", i, got, c.spec.Version(false), c.want)
 		}
 	}
 }

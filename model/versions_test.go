@@ -7,52 +7,60 @@ import (
 	"testing"
 )
 
-// TestEachOptionHasAVersion requires a decision on what an older coordinator does with a new option.
-func TestEachOptionHasAVersion(t *testing.T) {
-	rows := map[string]int{}
-	last := VersionFirst
-	for i, a := range additions {
-		if a.version != last && a.version != last+1 {
-			t.Errorf("row %d has the version %d, want %d or the next one", i, a.version, last)
-		}
-		last = a.version
-		for _, key := range strings.Fields(a.options + " " + a.exclusive + " " + a.ignorable) {
-			rows[key]++
-		}
-	}
+func TestReleasedOptionsExistOnce(t *testing.T) {
+	listed := slices.Concat(strings.Fields(strings.Join(releasedOptions[:], " ")), ignorableOptions)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[JobSpec]()) {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.IsExported() && !f.Anonymous && rows[key] != 1 {
-			t.Errorf("JobSpec.%s (%s) is in %d rows of model/versions.go, want 1: add a new option to an unreleased version",
-				f.Name, key, rows[key])
+		if i := slices.Index(listed, key); i >= 0 {
+			listed = slices.Delete(listed, i, i+1)
 		}
-		delete(rows, key)
 	}
-	if len(rows) > 0 {
-		t.Errorf("model/versions.go has options that JobSpec lacks: %v", rows)
+	if len(listed) > 0 {
+		t.Errorf("these options are listed twice, or JobSpec lacks them: %q", listed)
+	}
+}
+
+func TestAnOptionThatNoReleaseListsIsNew(t *testing.T) {
+	for key, want := range map[string]int{"out": VersionFirst, "limit": VersionScale, "lim": CurrentVersion} {
+		if got := versionIn(releasedOptions[:], key); got != want {
+			t.Errorf("%s has the version %d, want %d", key, got, want)
+		}
 	}
 }
 
 func TestVersionOfAJob(t *testing.T) {
 	for _, c := range []struct {
-		spec           JobSpec
-		all, exclusive int
-		afterSecond    []string
+		spec        JobSpec
+		version     int
+		afterSecond []string
 	}{
-		{JobSpec{Key: "k", Mode: ModeAppend, Exclude: []string{}, Wait: "true", PlainFiles: true}, 2, 2, nil},
-		{JobSpec{Exclude: []string{"*.txt"}}, 3, 2, nil},
-		{JobSpec{Stages: []StageSpec{{}}}, 3, 3, nil},
-		{JobSpec{TextOptions: TextOptions{JSONRows: "rows"}, Widen: true}, 5, 2, []string{"--widen", "--json-rows"}},
-		{JobSpec{ShuffleRows: "42"}, 6, 6, []string{"--shuffle-rows"}},
-		{JobSpec{New: true}, 7, 7, []string{"--new"}},
-		{JobSpec{Mode: ModeCompact, CompactAfter: "1h"}, 8, 8, []string{"--compact-after"}},
+		{JobSpec{Key: "k", Mode: ModeAppend, Exclude: []string{}, Wait: "true", PlainFiles: true}, 2, nil},
+		{JobSpec{Exclude: []string{"*.txt"}}, 3, nil},
+		{JobSpec{Stages: []StageSpec{{}}}, 3, nil},
+		{JobSpec{TextOptions: TextOptions{JSONRows: "rows"}, Widen: true}, 5, []string{"--widen", "--json-rows"}},
+		{JobSpec{ShuffleRows: "42"}, 6, []string{"--shuffle-rows"}},
+		{JobSpec{New: true}, 7, []string{"--new"}},
+		{JobSpec{Mode: ModeCompact, CompactAfter: "1h"}, 8, []string{"--compact-after"}},
 	} {
 		c.spec.Normalize()
-		all, exclusive := c.spec.Version(false), c.spec.Version(true)
-		if after := c.spec.OptionsAfter(VersionPrograms); all != c.all || exclusive != c.exclusive ||
-			!slices.Equal(after, c.afterSecond) {
-			t.Errorf("%+v: versions %d and %d, and the second release lacks %q; want %d, %d and %q", c.spec, all, exclusive,
-				after, c.all, c.exclusive, c.afterSecond)
+		version, after := c.spec.Version(false), c.spec.OptionsAfter(VersionPrograms)
+		if version != c.version || !slices.Equal(after, c.afterSecond) {
+			t.Errorf("%+v: version %d, and the second release lacks %q; want %d and %q", c.spec, version, after,
+				c.version, c.afterSecond)
+		}
+	}
+}
+
+// Coordinators of these releases give no task to an executor that has dropped one of their names.
+func TestExecutorsAnnounceTheReleasedFeatures(t *testing.T) {
+	all := FeaturesUpTo(CurrentVersion)
+	if len(all) != 62 || !slices.Equal(all, FeaturesUpTo(VersionScale)) {
+		t.Errorf("got %d features, want the 62 of release 0.8.0: %q", len(all), all)
+	}
+	for f, want := range map[Feature]int{FeatureTextNumbers: 4, FeatureRewrites: 5, FeaturePageOrder: 15,
+		FeatureSortOrders: 15, FeatureTextCasts: 16, FeatureTimeZones: 16} {
+		if f.Version() != want || !slices.Contains(FeaturesUpTo(want), f) || slices.Contains(FeaturesUpTo(want-1), f) {
+			t.Errorf("%s has the version %d, want that version %d has added it", f, f.Version(), want)
 		}
 	}
 }

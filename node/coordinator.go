@@ -302,12 +302,13 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	defer func() { err = errors.Join(err, set.Close()) }()
 	files := work.New(work.Config{
 		Site: plan.Site{FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0),
-			Execution: model.ExecutionStaged, DuckDB: (&process.DuckDB{Path: s.o.DuckDB}).Find, NoneOlder: s.noneOlder},
+			Execution: model.ExecutionStaged, DuckDB: (&process.DuckDB{Path: s.o.DuckDB}).Find, Cluster: true},
 		LossBytes: planMemory(s.memory),
 	})
+	s.learnVersions(ctx)
 	co, err := coordinator.New(coordinator.Config{
-		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,
-		History: s.records, Ended: s.ended, NoneOlder: s.noneOlder, LacksKey: files.LacksKey, Guard: s.guard,
+		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, Older: s.older, Observe: s.jobs.Observe,
+		History: s.records, Ended: s.ended, LacksKey: files.LacksKey, Guard: s.guard,
 	})
 	if err != nil {
 		return err
@@ -375,7 +376,7 @@ func (s *server) meta() membership.Meta {
 	m := membership.Meta{
 		Role: membership.RoleCoordinator, ID: s.id.server, Addr: s.addr, IP: s.ip, Cluster: s.id.clusterID(),
 		Servers: s.o.Servers,
-		Version: version.Version[:min(len(version.Version), membership.MaxVersion)], Entries: entriesRead,
+		Version: version.Version[:min(len(version.Version), membership.MaxVersion)], Entries: core.Version,
 	}
 	if s.front != nil {
 		m.Term = s.front.Term()

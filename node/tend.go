@@ -35,7 +35,7 @@ func (s *server) watchMembers(ctx context.Context) {
 		}
 		for _, e := range s.members.Events() {
 			if e.Meta.Role == membership.RoleCoordinator {
-				s.readers.note(e.Meta)
+				s.readers.note(e.Meta, time.Now())
 			}
 			if e.Gone && e.Meta.Role == membership.RoleExecutor {
 				s.front.Suspect(model.ExecutorID(e.Meta.ID))

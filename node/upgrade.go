@@ -2,89 +2,78 @@ package node
 
 import (
 	"cmp"
-	"maps"
+	"context"
 	"slices"
-	"strings"
 	"sync"
+	"time"
 
-	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/membership"
 )
 
-// firstEntries is the version of journal entries that coordinators read which do not publish one.
-const firstEntries = model.VersionFirst
+// lostAfter is how long a coordinator still counts as older after it has left the gossip. If it only restarts, it must
+// find no entry that it cannot read. If it is lost, it must not keep new jobs waiting.
+const lostAfter = 10 * time.Second
 
-// readers contains the newest version of journal entries that each coordinator reads, also of coordinators that are
-// lost now. The zero value is empty.
+// readers contains the newest version of journal entries that each coordinator reads. The zero value is empty.
 type readers struct {
 	mu sync.Mutex // guards of
-	of map[string]int
+	of map[string]reader
 }
 
-// note stores what a coordinator publishes.
-func (r *readers) note(m membership.Meta) {
+type reader struct {
+	version int
+	seen    time.Time
+}
+
+// note stores what a coordinator publishes. The first release publishes no version.
+func (r *readers) note(m membership.Meta, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.of == nil {
-		r.of = map[string]int{}
+		r.of = map[string]reader{}
 	}
-	r.of[m.ID] = cmp.Or(m.Entries, firstEntries)
+	r.of[m.ID] = reader{version: cmp.Or(m.Entries, model.VersionFirst), seen: now}
 }
 
-func (r *readers) known() map[string]int {
+// addrs returns the addresses of some members, in order. is gets the zero value for a member that was never seen.
+func (r *readers) addrs(members []journal.Server, is func(reader) bool) (addrs []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return maps.Clone(r.of)
-}
-
-// allRead returns an error if a member of the cluster cannot read journal entries of a version: it would stop.
-func (s *server) allRead(version int) error {
-	for _, m := range s.members.Coordinators() {
-		s.readers.note(m)
-	}
-	return allRead(s.id.server, s.log.Servers(), s.readers.known(), version)
-}
-
-// noneOlder is allRead for plans and most options, which a cluster must accept while a coordinator is lost: members
-// whose version is not known are ignored. If one of them has an older version, it stops at the first such entry.
-func (s *server) noneOlder(version int) error {
-	for _, m := range s.members.Coordinators() {
-		s.readers.note(m)
-	}
-	known := s.readers.known()
-	members := slices.DeleteFunc(slices.Clone(s.log.Servers()),
-		func(m journal.Server) bool { _, ok := known[m.ID]; return !ok })
-	return allRead(s.id.server, members, known, version)
-}
-
-func allRead(self string, members []journal.Server, known map[string]int, version int) error {
-	var old, unknown []string
 	for _, m := range members {
-		v, ok := known[m.ID]
-		switch {
-		case m.ID == self:
-		case !ok:
-			unknown = append(unknown, m.Addr)
-		case v < version:
-			old = append(old, m.Addr)
+		if is(r.of[m.ID]) {
+			addrs = append(addrs, m.Addr)
 		}
 	}
-	slices.Sort(old)
-	slices.Sort(unknown)
-	switch {
-	case len(old) > 0:
-		return model.Failf(model.ReasonUser,
-			"the cluster cannot run this job yet: the coordinators %s have an older version of sluice; replace them first",
-			strings.Join(old, ", "))
-	case len(unknown) > 0:
-		return model.Failf(model.ReasonUser,
-			"the cluster cannot run this job yet: the version of the coordinators %s is not known, because they were not reached since this one started; start them first",
-			strings.Join(unknown, ", "))
-	}
-	return nil
+	slices.Sort(addrs)
+	return addrs
 }
 
-// entriesRead is the version that this program publishes.
-const entriesRead = core.Version
+// older returns the addresses of the members that cannot read entries of a version, and are not lost.
+func (r *readers) older(members []journal.Server, version int, now time.Time) []string {
+	return r.addrs(members, func(m reader) bool { return m.version < version && now.Sub(m.seen) < lostAfter })
+}
+
+// noteVersions notes the coordinators that are in the gossip now, including this one.
+func (s *server) noteVersions() time.Time {
+	now := time.Now()
+	for _, m := range s.members.Coordinators() {
+		s.readers.note(m, now)
+	}
+	return now
+}
+
+// older implements coordinator.Config.Older.
+func (s *server) older(version int) []string {
+	return s.readers.older(s.log.Servers(), version, s.noteVersions())
+}
+
+// learnVersions contacts the members whose version is not known. A server can win an election before it has joined the
+// gossip, and would then take older members for lost ones.
+func (s *server) learnVersions(ctx context.Context) {
+	s.noteVersions()
+	if unknown := s.readers.addrs(s.log.Servers(), func(m reader) bool { return m.version == 0 }); len(unknown) > 0 {
+		s.find(ctx, unknown)
+	}
+}

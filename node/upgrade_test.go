@@ -1,30 +1,33 @@
 package node
 
 import (
-	"strings"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/node/membership"
 )
 
-// TestJobsWithProgramsWaitForAllCoordinators requires that entries of a new version are written only if every member of
-// the cluster reads them.
-func TestJobsWithProgramsWaitForAllCoordinators(t *testing.T) {
-	members := []journal.Server{{ID: "a", Addr: "a:1"}, {ID: "b", Addr: "b:1"}, {ID: "c", Addr: "c:1"}}
+func TestOnlyKnownMembersThatAreNotLostCountAsOlder(t *testing.T) {
+	members := []journal.Server{{ID: "a", Addr: "a:1"}, {ID: "c", Addr: "c:1"}, {ID: "b", Addr: "b:1"}}
 	var r readers
-	check := func(want string) {
+	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
+	check := func(want ...string) {
 		t.Helper()
-		err := allRead("a", members, r.known(), 3)
-		if (err != nil) != (want != "") || (err != nil && !strings.Contains(err.Error(), want)) {
-			t.Errorf("got %v, want %q", err, want)
+		if got := r.older(members, 18, now); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	check("b:1, c:1 is not known")
-	r.note(membership.Meta{ID: "b", Entries: 3})
-	r.note(membership.Meta{ID: "c"}) // the released version publishes nothing
-	check("c:1 have an older version")
-	r.note(membership.Meta{ID: "c", Entries: 4})
-	r.note(membership.Meta{ID: "d"}) // not a member
-	check("")
+	r.note(membership.Meta{ID: "a", Entries: 18}, now)
+	r.note(membership.Meta{ID: "d"}, now) // not a member
+	check()
+	r.note(membership.Meta{ID: "b", Entries: 17}, now)
+	r.note(membership.Meta{ID: "c"}, now) // the first release publishes nothing
+	check("b:1", "c:1")
+	now = now.Add(lostAfter - time.Second)
+	r.note(membership.Meta{ID: "c", Entries: 19}, now)
+	check("b:1")
+	now = now.Add(time.Second)
+	check()
 }

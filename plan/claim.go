@@ -52,7 +52,7 @@ func (r *Request) claim(ctx context.Context, p *Plan, before history) (err error
 		}
 	}()
 	defer parallel.Recover(&err)
-	if r.Slices {
+	if r.Cluster {
 		p.Tasks.AllowSlices()
 	}
 	switch {
@@ -87,16 +87,13 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	if j.Description, err = describe.Next(ctx, fsys, p.Survey, p.Changes.Empty != nil); err != nil {
 		return err
 	}
-	if r.AllRead(model.VersionMarkers) != nil { // such a coordinator could undo the rows and leave the markers
-		j.Description = nil
-	}
 	if j.Description != nil { // a listing of a bucket shows hidden names too, and would need one more request for them
-		j.Description.Hidden = !storage.IsURL(p.Job.Out) && r.AllRead(model.VersionVariants) == nil
+		j.Description.Hidden = !storage.IsURL(p.Job.Out)
 	}
 	if err := guard.Listed(ctx, fsys, p.Survey, listed); err != nil {
 		return err
 	}
-	if p.Names, err = r.replacedNames(p, listed); err != nil {
+	if p.Names, err = replacedNames(p, listed); err != nil {
 		return err
 	}
 	var notes model.Notes
@@ -111,14 +108,14 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 			j.Splits = []model.Split{{}} // one task, which reads nothing
 		}
 	}
-	if err := r.placeEmptyFile(j, listed.Old); err != nil {
+	if err := placeEmptyFile(j, listed.Old); err != nil {
 		return err
 	}
 	return r.confirmHistory(ctx, fsys, p, before)
 }
 
 // replacedNames returns replace.Findings.Names.
-func (r *Request) replacedNames(p *Plan, listed publish.Prepared) (replace.Names, error) {
+func replacedNames(p *Plan, listed publish.Prepared) (replace.Names, error) {
 	if !p.Job.OverwritesByName() || len(publish.Content(listed.Old)) == 0 {
 		return replace.Names{}, nil
 	}
@@ -126,15 +123,12 @@ func (r *Request) replacedNames(p *Plan, listed publish.Prepared) (replace.Names
 	if p.queries != nil {
 		inputs = p.queries.Inputs()
 	}
-	// Older coordinators would take the old files for those of another program.
-	return replace.NamesOf(&p.Tasks, p.Files()), cmp.Or(guard.NoInputIn(&p.Job, inputs), r.AllRead(model.VersionScale))
+	return replace.NamesOf(&p.Tasks, p.Files()), guard.NoInputIn(&p.Job, inputs)
 }
 
 // placeEmptyFile chooses the partition that gets a file if the job leaves its output without rows.
-func (r *Request) placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
-	if r.AllRead(model.VersionScale) == nil { // older coordinators would take the file for one with rows
-		j.Conf.EmptyDir, err = replace.EmptyDir(&j.Conf, old)
-	}
+func placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
+	j.Conf.EmptyDir, err = replace.EmptyDir(&j.Conf, old)
 	if n := len(j.Stages); n > 0 {
 		j.Stages[n-1].Conf.EmptyDir = j.Conf.EmptyDir
 	}

@@ -73,10 +73,6 @@ func (r *Request) isOvertaken(ctx context.Context, job *compiled.Job, before his
 	return now.markers.Claimed || !now.markers.Same(*before.markers)
 }
 
-// noteWithoutKey is for an append that cannot store its key. A coordinator that does not know markers could undo the
-// rows and leave the marker.
-const noteWithoutKey = "the key is not stored in the output, because a coordinator of the cluster has an older version of sluice: only the cluster's list of jobs prevents a repetition; replace that coordinator"
-
 // confirmHistory reads the history again under the claim, where no other job can add to it, and names the marker of the
 // job's key.
 func (r *Request) confirmHistory(ctx context.Context, claimed vfs.FS, p *Plan, before history) error {
@@ -89,10 +85,7 @@ func (r *Request) confirmHistory(ctx context.Context, claimed vfs.FS, p *Plan, b
 	case p.Landing != nil && !now.markers.Same(p.Landing.Markers),
 		now.key.Stored != before.key.Stored, !slices.Equal(now.key.Empty, before.key.Empty):
 		return errOutdated
-	case !p.Job.Once:
-	case r.AllRead(model.VersionMarkers) != nil:
-		p.Tasks.Notes = append(p.Tasks.Notes, model.CodeKey.Note(noteWithoutKey))
-	default:
+	case p.Job.Once:
 		p.Tasks.KeyMarker = now.markers.NextKey(p.Job.KeyHash(), r.UUID)
 	}
 	return nil

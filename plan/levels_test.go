@@ -26,7 +26,7 @@ func textFiles(t *testing.T, files, rows int, text func(file, row int) string) s
 	return in
 }
 
-func jobOf(t *testing.T, in string, spec model.JobSpec, execution model.Execution, canSlice bool) layout.Job {
+func jobOf(t *testing.T, in string, spec model.JobSpec, execution model.Execution) layout.Job {
 	t.Helper()
 	spec.Input, spec.Out = []string{in}, in+"-out"
 	spec.Normalize() // as a client does; the coordinator repeats it
@@ -36,7 +36,7 @@ func jobOf(t *testing.T, in string, spec model.JobSpec, execution model.Executio
 	}
 	j, err := s.Tasks("job", "uuid", 6, execution)
 	if err == nil {
-		j, err = s.ChooseLevels(t.Context(), j, canSlice)
+		j, err = s.ChooseLevels(t.Context(), j)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -53,23 +53,22 @@ func TestThePlanChoosesTwoLevels(t *testing.T) {
 	})
 	by := []string{"type"}
 	small := model.JobSpec{PartitionBy: by, TargetFileSize: 512}
-	p := jobOf(t, in, small, model.ExecutionStaged, true).Conf.Partitioning
+	p := jobOf(t, in, small, model.ExecutionStaged).Conf.Partitioning
 	if own := fmt.Sprintf("%s", p.Own); !p.TwoLevels || !p.OwnSlices || own != "[type=large]" || p.MaxValues != 1 {
 		t.Errorf("%+v, want two levels in which type=large is sliced", p)
 	}
-	j := jobOf(t, in, model.JobSpec{PartitionBy: by}, model.ExecutionStaged, false)
-	if !j.Conf.Partitioning.TwoLevels || len(layout.Features(&j)) > 0 {
-		t.Errorf("%+v, want two levels without a feature", j.Conf.Partitioning)
+	j := jobOf(t, in, model.JobSpec{PartitionBy: by}, model.ExecutionStaged)
+	if !j.Conf.Partitioning.TwoLevels || j.Conf.Partitioning.OwnSlices {
+		t.Errorf("%+v, want two levels without slices", j.Conf.Partitioning)
 	}
-	staged := func(spec model.JobSpec) layout.Job { return jobOf(t, in, spec, model.ExecutionStaged, true) }
+	staged := func(spec model.JobSpec) layout.Job { return jobOf(t, in, spec, model.ExecutionStaged) }
 	clustered := textFiles(t, 24, 1000, func(file, row int) string { return fmt.Sprint(file, "-", row/100) })
 	for name, j := range map[string]layout.Job{
-		"fused":                  jobOf(t, in, small, model.ExecutionFused, true),
-		"executors cannot slice": jobOf(t, in, small, model.ExecutionStaged, false),
-		"buckets":                staged(model.JobSpec{PartitionBy: by, Buckets: model.DefaultBuckets}),
-		"max_partition_values":   staged(model.JobSpec{PartitionBy: by, MaxPartitionValues: model.DefaultMaxPartitionValues}),
-		"few selected values":    staged(model.JobSpec{PartitionBy: by, Where: "type = 'large'"}),
-		"few values in a split":  jobOf(t, clustered, model.JobSpec{PartitionBy: by}, model.ExecutionStaged, true),
+		"fused":                 jobOf(t, in, small, model.ExecutionFused),
+		"buckets":               staged(model.JobSpec{PartitionBy: by, Buckets: model.DefaultBuckets}),
+		"max_partition_values":  staged(model.JobSpec{PartitionBy: by, MaxPartitionValues: model.DefaultMaxPartitionValues}),
+		"few selected values":   staged(model.JobSpec{PartitionBy: by, Where: "type = 'large'"}),
+		"few values in a split": jobOf(t, clustered, model.JobSpec{PartitionBy: by}, model.ExecutionStaged),
 	} {
 		if p := j.Conf.Partitioning; p.TwoLevels || p.Buckets != model.DefaultBuckets {
 			t.Errorf("%s: %+v, want one level with the default buckets", name, p)
@@ -91,12 +90,12 @@ func TestGivenOptionsDetermineSplitsAndPartitions(t *testing.T) {
 		{model.JobSpec{By: by, N: 3, SplitSize: model.DefaultSplitSize}, 128, 3},
 		{model.JobSpec{NoShuffle: true}, 128, 0},
 	} {
-		j := jobOf(t, in, c.spec, model.ExecutionStaged, true)
+		j := jobOf(t, in, c.spec, model.ExecutionStaged)
 		if files, n := len(j.Splits[0].Chunks), j.Conf.Partitioning.N; files/2 != c.files/2 || n != c.n {
 			t.Errorf("%+v: %d files in a split and %d partitions, want %d and %d", c.spec, files, n, c.files, c.n)
 		}
 	}
-	j := jobOf(t, in, model.JobSpec{By: by, TargetFileSize: 100}, model.ExecutionStaged, true)
+	j := jobOf(t, in, model.JobSpec{By: by, TargetFileSize: 100}, model.ExecutionStaged)
 	if n := j.Conf.Partitioning.N; n < 1000 {
 		t.Errorf("%d partitions for %d bytes, want one for each 100 bytes", n, j.InputBytes)
 	}
@@ -118,7 +117,7 @@ func TestKeysWithACommonBeginning(t *testing.T) {
 			return fmt.Sprintf("%s%04d", strings.Repeat("/", c.common), (2*row+file)*7919%1000)
 		})
 		c.spec.N = c.n
-		j := jobOf(t, in, c.spec, model.ExecutionStaged, true)
+		j := jobOf(t, in, c.spec, model.ExecutionStaged)
 		p := j.Conf.Partitioning
 		if ranges := len(p.Bounds) + 1; ranges < c.least || (len(j.Notes) > 0) != c.noted {
 			t.Errorf("%d common bytes: %d of %d ranges and the notes %q, want %d", c.common, ranges, c.n, j.Notes, c.least)

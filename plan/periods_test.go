@@ -3,7 +3,6 @@ package plan
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -62,7 +61,10 @@ func TestPeriodsBecomeTexts(t *testing.T) {
 				if (err != nil) != (c.want != "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 					t.Fatalf("got %v, want %q", err, c.want)
 				}
-				if got := slices.Contains(layout.Features(&j), model.FeaturePeriods); got != c.texts {
+				inFiles := j.Conf.RecordOutput() && j.Conf.Format != model.FormatArrow &&
+					strings.Contains(string(j.Conf.InputSchema), "quarter") &&
+					strings.Contains(string(j.Conf.ArrowSchema), "Q-DEC")
+				if got := inFiles || len(j.Conf.Partitioning.Periods) > 0; got != c.texts {
 					t.Errorf("the tasks write texts: %t, want %t", got, c.texts)
 				}
 			})

@@ -73,9 +73,9 @@ type Site struct {
 	OldFile replace.File
 	// DuckDB finds the program that binds queries.
 	DuckDB func() (*duckdb.Program, error)
-	// NoneOlder returns an error if a coordinator is known that cannot read entries of a version; nil if there are no
-	// others.
-	NoneOlder func(version int) error
+	// Cluster states that executors in other processes run the tasks. Several tasks may then write one partition, and a
+	// compaction gets a task for each group of files.
+	Cluster bool
 }
 
 // Request has what differs between the plans of a Site.
@@ -89,10 +89,6 @@ type Request struct {
 	// Slots is the number of tasks that can run at a time, and SlotMemory the least memory of one; 0 if it is not known.
 	Slots      int
 	SlotMemory int64
-	// SortedParts, OwnSlices and Slices report that no executor lacks the model.Feature of that name.
-	SortedParts, OwnSlices, Slices bool
-	// NoMerges and NoBands report that an executor lacks the model.Feature of that name.
-	NoMerges, NoBands bool
 	// Search is needed only by jobs that change single rows.
 	Search rowchange.Resources
 	// Compaction is a choice of files that the caller has made and shown already, or nil.
@@ -222,6 +218,7 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history) (
 	if p.Tasks, err = r.tasks(ctx, p); err != nil {
 		return nil, err
 	}
+	p.Tasks.SetVersion()
 	return p, nil
 }
 
@@ -244,11 +241,3 @@ func (r *Request) survey(ctx context.Context, fsys vfs.FS, job compiled.Job, key
 // Files returns a file system with the directories and the buckets of the site. The caller closes it after reading
 // files.
 func (s *Site) Files(ctx context.Context) *readfs.FS { return readfs.New(ctx, s.FS, s.Stores) }
-
-// AllRead returns an error if a coordinator could not continue a job with journal entries of a version.
-func (s *Site) AllRead(version int) error {
-	if s.NoneOlder == nil {
-		return nil
-	}
-	return s.NoneOlder(version)
-}

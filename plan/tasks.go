@@ -91,8 +91,7 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 			return j, err
 		}
 	}
-	staged := r.Execution != model.ExecutionFused
-	s.Partitioning.Bands = staged && !r.NoBands && r.AllRead(model.FeatureBands.Version()) == nil
+	s.Partitioning.OneShuffle = r.Execution != model.ExecutionFused
 	s.Partitioning.Slots = r.Slots
 	s = s.WithAttemptMemory(r.SlotMemory, r.Execution)
 	for i := known; r.Warn != nil && i < len(s.Notes); i++ {
@@ -101,9 +100,8 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	if r.Memory == 0 {
 		s, slots = s.WithGroupsForAttempts(r.SlotMemory), s.ClusterSlots()
 	}
-	s.Partitioning.SortedParts = r.SortedParts && r.AllRead(model.FeatureSortedParts.Version()) == nil
 	grouped := false
-	if r.Slices {
+	if r.Cluster {
 		j, grouped, err = s.GroupedTasks(ctx, r.ID, uuid)
 	}
 	if err == nil && !grouped {
@@ -112,14 +110,14 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	if err == nil {
 		j, err = s.AddCurves(ctx, j)
 	}
-	if err == nil && !r.NoMerges && r.AllRead(model.FeatureMerges.Version()) == nil {
+	if err == nil {
 		j, err = s.MergeNeighbours(ctx, j)
 	}
 	if err != nil {
 		return j, err
 	}
-	j, err = s.ChooseLevels(ctx, j, r.OwnSlices && r.AllRead(model.FeatureOwnSlices.Version()) == nil)
-	if err == nil && r.Slices {
+	j, err = s.ChooseLevels(ctx, j)
+	if err == nil && r.Cluster {
 		j.AllowSlices()
 		j.Conf.SortedBytes, j.Conf.LargestBytes, err = partitioning.SortedSizes(ctx, s.Rows(), &j.Conf)
 	}

@@ -105,7 +105,7 @@ func (u *urgent) place(st *stage, i int) (l Launch, ok bool) {
 	r := room{usable: candidates, s: u.s, now: u.now}
 	for _, x := range candidates {
 		if !tk.suspect() || x.usedThreads == 0 {
-			r.add(x, false)
+			r.add(x, nil)
 		}
 	}
 	p := r.pick(t, st, tk, nil, "")

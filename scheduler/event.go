@@ -42,14 +42,15 @@ type Shape struct {
 // WritesParquet reports whether the tasks write Parquet files.
 func (s Shape) WritesParquet() bool { return s.Kind != model.TaskMap && !s.Records }
 
-// Programs are the kinds of programs, and the features of a plan, that a stage needs or that an executor runs.
+// Programs are the kinds of programs, and the version of plans, that a stage needs or that an executor runs.
 type Programs struct {
 	// Stages are tasks of jobs with programs, also those without one. Executors of earlier versions would run them with a
 	// wrong configuration.
 	Stages   bool `json:"stages,omitempty"`
 	SQL      bool `json:"sql,omitempty"`
 	Commands bool `json:"commands,omitempty"`
-	// Features are the parts of a plan that executors of some versions do not know.
+	// Version and Features are those of model.JobConf, or of message.Register.
+	Version  int      `json:"version,omitempty"`
 	Features Features `json:"features,omitempty"`
 }
 
@@ -59,7 +60,7 @@ func (p Programs) Any() bool { return p.SQL || p.Commands }
 // Covers reports whether an executor with p runs what a stage needs.
 func (p Programs) Covers(need Programs) bool {
 	return (p.Stages || !need.Stages) && (p.SQL || !need.SQL) && (p.Commands || !need.Commands) &&
-		p.Features.Covers(need.Features)
+		p.Version >= need.Version && p.Features.Covers(need.Features)
 }
 
 // Limits restrict the resources of a job's running attempts, over all executors. Zero is no limit. An attempt that

@@ -9,6 +9,7 @@ import (
 // An outdated executor can write Parquet files that Spark misreads. A task that writes Parquet therefore waits for a
 // current executor, however busy that is, and gets no second attempt on an outdated one. Outdated executors get the
 // task only if no current one can finish it, so that a job neither waits for ever nor fails because of one bad machine.
+// This concerns only plans of releases up to 0.8.0: for later ones such an executor is too old in any case.
 
 // findCurrent returns the executors that such tasks wait for; none if no executor is outdated. Executors without a
 // session are among them, because they return or are lost within seconds. After a restart of the coordinator even their

@@ -86,3 +86,18 @@ func TestABrokenCurrentExecutorDoesNotFailTheJob(t *testing.T) {
 		}
 	}
 }
+
+// An executor that is set aside gets the tasks of a plan only if all others are too old for it.
+func TestANewPlanPrefersUsableExecutorsThatAreNewEnough(t *testing.T) {
+	for version, want := range map[int]string{17: "on b-new", 18: "on a-old"} {
+		h := newHarness(t)
+		h.step(ExecutorUp{On: oldExecutor, Threads: 1, Slots: 1, Host: "h", Programs: Programs{Version: version}})
+		h.step(ExecutorUp{On: newExecutor, Threads: 1, Slots: 1, Host: "h", Programs: Programs{Version: 18, SQL: true}})
+		h.step(ExecutorTrouble{On: newExecutor, Trouble: CannotServe})
+		h.step(JobStarted{Job: "j", Shapes: []Shape{{Kind: model.TaskDirect, Program: Programs{Version: 18}}}})
+		got := h.step(StageStarted{Stage: model.StageID{Job: "j"}, Weights: make([]int64, 3)})
+		if strings.Count(got, " on ") != 1 || !strings.Contains(got, want) {
+			t.Errorf("next to version %d: got %q, want one task, %s", version, got, want)
+		}
+	}
+}

@@ -24,9 +24,9 @@ type space struct {
 	memory  int64
 	scratch int64
 	maps    int
-	// aside states that the executor is set aside. It gets only attempts with a program, or with features, because no
-	// other executor runs them.
-	aside bool
+	// others is set if the executor is set aside, and has what the usable ones run. It then gets only attempts with a
+	// program, and those for which the others are too old.
+	others *Programs
 	// mapJobs has the job of each attempt that uses a slot, if the executor lets jobs exceed its slots together.
 	mapJobs []*job
 	// barred are the jobs whose tasks it does not get, because they hang there.
@@ -83,35 +83,35 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	r.current = r.findCurrent()
 	aside := s.addWitnesses(r, append(omitted, troubled...))
 	for _, x := range r.usable {
-		r.add(x, false)
+		r.add(x, nil)
 	}
 	for _, x := range aside {
-		if !r.covered(x) {
-			r.add(x, true)
+		if others := r.usablePrograms(); !others.Covers(x.programs) {
+			r.add(x, &others)
 		}
 	}
 	return r
 }
 
 // add adds the free resources of an executor, if it has any.
-func (r *room) add(x *executor, aside bool) {
+func (r *room) add(x *executor, others *Programs) {
 	if x.usedThreads < x.threads {
 		r.of = append(r.of, space{x: x, threads: x.usedThreads, memory: x.usedMemory, scratch: x.usedScratch, maps: x.maps,
-			aside: aside, mapJobs: x.mapJobs()})
+			others: others, mapJobs: x.mapJobs()})
 	}
 }
 
-// covered reports whether the usable executors run the programs that another one runs, and know its features.
-func (r *room) covered(x *executor) bool {
-	var all Programs
+// usablePrograms returns what the usable executors run together.
+func (r *room) usablePrograms() (all Programs) {
 	for _, o := range r.usable {
 		if !all.Features.Covers(o.programs.Features) {
 			all.Features += o.programs.Features
 		}
+		all.Version = max(all.Version, o.programs.Version)
 		all.Stages = all.Stages || o.programs.Stages
 		all.SQL, all.Commands = all.SQL || o.programs.SQL, all.Commands || o.programs.Commands
 	}
-	return all.Covers(x.programs)
+	return all
 }
 
 func (r *room) empty() bool { return len(r.of) == 0 }
@@ -152,7 +152,7 @@ func (sp *space) serves(st *stage) bool {
 	if slices.Contains(sp.barred, st.job) || st.spread.excludes(sp.x) {
 		return false
 	}
-	return sp.x.programs.Covers(st.program) && (!sp.aside || st.program.Any() || st.program.Features != "")
+	return sp.x.programs.Covers(st.program) && (sp.others == nil || st.program.Any() || !sp.others.Covers(st.program))
 }
 
 // fits reports whether there is room for an attempt with these resources.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -194,7 +193,7 @@ func (c *confirmed) source(rows *arrowipc.Pipe,
 			return nil, model.Failf(model.ReasonInput,
 				"the rows from standard input were read by an attempt that failed, and cannot be read again: run the job again")
 		}
-		if slices.Contains(conf.Features, model.FeatureRewrites) { // this source would not read those files
+		if conf.Rewrites { // this source would not read those files
 			return nil, model.Failf(model.ReasonConflict, "the output %s has changed while the job was planned: run the job again",
 				conf.Out)
 		}

@@ -44,6 +44,8 @@ type Config struct {
 	Memory int64
 	// Stopped is when this server last stopped or lost the lead without dying; zero if it never has.
 	Stopped time.Time
+	// Older holds until the first event of this type, because plans can begin before any event.
+	Older OlderCoordinators
 	// Scheduler configures the placement of attempts.
 	Scheduler scheduler.Config
 }

@@ -70,6 +70,10 @@ type StreamBroken struct {
 // heartbeat.
 type Suspected struct{ Executor model.ExecutorID }
 
+// OlderCoordinators reports the addresses of the coordinators that cannot read entries of Version, whenever they have
+// changed. No plan begins while there are some; see upgrade.go.
+type OlderCoordinators struct{ Addrs []string }
+
 // Cancel ends a job. It has no effect on a job that has ended. AllRead has the same meaning as in PublishDone.
 type Cancel struct {
 	Job     model.JobID
@@ -77,8 +81,8 @@ type Cancel struct {
 	AllRead bool
 }
 
-// PublishDone reports that the step of a PublishStep action succeeded. AllRead reports that all coordinators of the
-// cluster can read entries of Version.
+// PublishDone reports that the step of a PublishStep action succeeded. AllRead reports that no coordinator of the
+// cluster is known to be too old for a job that continues another one.
 type PublishDone struct {
 	Job     model.JobID
 	Step    commit.Step
@@ -112,16 +116,6 @@ type PlanJob struct {
 	Spec model.JobSpec
 	// Submitted stays the same when the job is planned again.
 	Submitted time.Time
-	// SortedParts reports that no live executor is known to lack model.FeatureSortedParts.
-	SortedParts bool
-	// OwnSlices reports the same for model.FeatureOwnSlices.
-	OwnSlices bool
-	// Slices reports the same for model.FeatureSlices. It also permits model.JobConf.Grouped.
-	Slices bool
-	// NoMerges reports that a live executor lacks model.FeatureMerges.
-	NoMerges bool
-	// NoBands reports the same for model.FeatureBands.
-	NoBands bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

@@ -46,6 +46,7 @@ type Core struct {
 	tickets  uint64 // the last one that a plan has received; see plans.go
 	heap     int64  // of the last PlansMeasured
 	resigned bool
+	older    []string // the last OlderCoordinators
 
 	footprint footprint // see memory.go
 
@@ -60,6 +61,7 @@ func New(c Config) *Core {
 	c = c.withDefaults()
 	return &Core{
 		cfg:       c,
+		older:     c.Older.Addrs,
 		jobs:      map[model.JobID]*job{},
 		successes: map[string]LastSuccess{},
 		sched:     scheduler.New(c.Scheduler),
@@ -320,6 +322,9 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 			sooner(t)
 		}
 		if t, waits := c.timeoutOf(j); waits {
+			sooner(t)
+		}
+		if t, waits := j.upgrade.deadline(); waits {
 			sooner(t)
 		}
 		if t, waits := c.noExecutorDeadline(j); waits {

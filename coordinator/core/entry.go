@@ -12,37 +12,23 @@ import (
 // Version is the version of the core's durable entries. A coordinator refuses a journal with a newer version. The
 // version changes whenever the meaning of an entry changes.
 //
-//	2  the first released version
-//	3  jobs with programs: JobSubmitted and JobPlanned with stages; plans with the features in model.EarlyFeatures
-//	4  plans with other features
-//	5  jobs that continue others; appends that write files of the dataset again, which the coordinator removes
-//	   (model.FeatureRewrites)
-//	6  partitions of several buckets (model.FeatureParts)
-//	7  jobs that read only new files; plans with the marker of a key
-//	8  schedules and their runs; jobs with a column for the paths of files
-//	9  plans that use the description of a dataset, or rescue values
-//	10 plans in two levels whose large values are sliced (model.FeatureOwnSlices)
-//	11 plans that read Avro files (model.FeatureAvro)
-//	12 plans that write to Google Cloud Storage or Azure (model.FeatureClouds)
-//	13 jobs on Iceberg and Delta tables (model.FeatureTables)
-//	14 the options and features of 0.5.0
-//	15 the options and features of 0.6.0
-//	16 the options and features of 0.7.0
-//	17 the options and features of 0.8.0; plans with PackedLists
-//	18 the options and plans of 0.9.0
+//	2      the first released version
+//	3      jobs with programs: JobSubmitted and JobPlanned with stages
+//	5      jobs that continue others
+//	7      plans with the marker of a key
+//	8      schedules and their runs
+//	17     plans with PackedLists
+//	3..17  the options and features that package model lists for each version
+//	18     plans with a version
 //
-// An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
-// members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
-// without the fields that it does not support. Package model lists the options and features of each version.
-const Version = model.VersionOneRule
+// An entry has the lowest version that can represent it, so that older coordinators remain members of the cluster
+// during an upgrade. They stop at a new plan, because they would send its tasks without the fields that they lack.
+const Version = model.CurrentVersion
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {
 	if p := e.JobPlanned; p != nil {
-		if p.Conf.Grouped { // an older coordinator would make one task of all splits
-			return max(model.FeatureSlices.Version(), PlanVersion(p.Conf.Features, false))
-		}
-		return max(PlanVersion(p.Conf.Features, len(p.Stages) > 0), keyVersion(p.KeyMarker))
+		return planVersion(&p.Conf, p.Stages, p.KeyMarker)
 	}
 	if p := e.PlanPart; p != nil && p.Packed != nil {
 		return model.VersionScale
@@ -65,26 +51,22 @@ func specVersion(s *model.JobSpec, continues model.JobID) int {
 	return version
 }
 
-// PlanVersion returns the version of the entries for a plan with features, or with programs.
-func PlanVersion(features []model.Feature, programs bool) int {
-	version := model.VersionFirst
-	if programs {
-		version = model.VersionPrograms
-	}
-	for _, f := range features {
+// planVersion returns the version that a coordinator must read to continue a plan. Plans of releases up to 0.8.0 don't
+// state it, but a snapshot with such a plan must still be readable for the coordinators that have not been replaced.
+func planVersion(conf *model.JobConf, stages []model.Stage, keyMarker string) int {
+	version := max(model.VersionFirst, conf.Version)
+	for _, f := range conf.Features {
 		version = max(version, f.Version())
 	}
-	return version
-}
-
-// keyVersion returns the version of the entries for a plan with a key marker; marker is "" for a plan without one. A
-// coordinator of that version may not support keys. It still publishes or undoes a marker that the publish record
-// lists.
-func keyVersion(marker string) int {
-	if marker == "" {
-		return model.VersionFirst
+	switch {
+	case conf.Grouped:
+		return max(version, model.VersionPageOrder)
+	case keyMarker != "":
+		return max(version, model.VersionMarkers)
+	case len(stages) > 0:
+		return max(version, model.VersionPrograms)
 	}
-	return model.VersionMarkers
+	return version
 }
 
 // MaxEntryBytes limits an encoded entry. Long lists are stored in parts (PlanPart, ReducePart, SizesPart) before the
@@ -239,7 +221,7 @@ type JobPlanned struct {
 	// Replacement lacks its files, which are in the parts. Releases up to 0.5.0 neither write nor read it: they take from
 	// the options what these files mean, and remove the same ones.
 	Replacement *layout.Replacement `json:"replacement,omitempty"`
-	// Change needs model.FeatureMasks. The totals of the input include its splits, which are the last ones in the parts.
+	// The totals of the input include the splits of Change, which are the last ones in the parts.
 	Change *PlannedChange `json:"change,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // they are also among Notes

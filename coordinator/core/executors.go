@@ -180,10 +180,10 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.memory = e.Memory
 	features := e.Features
 	if e.Stages && len(features) == 0 {
-		features = model.EarlyFeatures
+		features = model.FeaturesUpTo(model.VersionPrograms)
 	}
 	x.programs = scheduler.Programs{Stages: e.Stages, SQL: e.DuckDB != "", Commands: e.Commands,
-		Features: scheduler.NewFeatures(features)}
+		Version: e.Version, Features: scheduler.NewFeatures(features)}
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
 	c.applyVolatile(scheduler.ExecutorUp{
 		On: x.incarnation(), Host: x.hostID, Node: x.node, Threads: x.threads, Slots: x.slots, Memory: x.memory,
@@ -409,16 +409,16 @@ func (c *Core) copyFailed(e message.CopyFailed) {
 	}
 }
 
-// watchExecutors fails jobs that waited too long for an executor, or for one that runs their programs.
+// watchExecutors fails jobs that waited too long for an executor, for one that runs their programs, or for an
+// upgrade.
 func (c *Core) watchExecutors() {
 	c.noExecutorSince = c.whenLastExecutorLost()
 	for _, j := range slices.Clone(c.active) {
 		lack, lacks := c.lacksPrograms(j)
+		c.watchUpgrade(j, lack, lacks)
 		switch {
-		case !lacks || !j.live():
+		case !lacks || !j.live() || j.upgrade.why != "":
 			j.noProgramsSince = time.Time{}
-		case c.needsOlderPlan(j):
-			c.stopForOlderPlan(j)
 		case j.noProgramsSince.IsZero():
 			j.noProgramsSince = c.now
 		}
@@ -428,7 +428,7 @@ func (c *Core) watchExecutors() {
 		}
 		if c.noExecutorSince.IsZero() {
 			c.stop(j, model.JobFailed,
-				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, c.noProgramsText(lack)))
+				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, noProgramsText(lack)))
 			continue
 		}
 		if f := cmp.Or(c.stalledFailure(), c.evictedFailure(j)); f != nil {

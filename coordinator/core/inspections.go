@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/scheduler"
 )
 
 // An inspection reads files for a plan or a check; see model.Inspection. It takes a thread that no attempt uses. An
@@ -28,7 +29,7 @@ type AskInspection struct {
 	ID         uint64
 	Job        model.JobID
 	Inspection model.Inspection
-	// Waits lets a plan wait for the first executor of a cluster that has none, for as long as a task would.
+	// Waits lets a plan wait for an executor if the cluster has none that is new enough, for as long as a task would.
 	Waits bool
 }
 
@@ -45,6 +46,7 @@ func (InspectionEnded) action() {}
 type inspection struct {
 	AskInspection
 	asked   time.Time
+	need    scheduler.Programs
 	on      *executor // nil while it waits
 	session uint64    // in which it was sent
 	tried   []model.ExecutorID
@@ -53,10 +55,19 @@ type inspection struct {
 }
 
 func (e AskInspection) handle(c *Core) {
-	e.Inspection.Conf.Features = layout.FeaturesOf(&e.Inspection.Conf)
-	c.inspections = append(c.inspections, &inspection{AskInspection: e, asked: c.now,
+	// Even the check of an older plan has parameters and answers of this version. Its Conf keeps the plan's meaning.
+	need, conf := scheduler.Programs{Version: Version}, &e.Inspection.Conf
+	if len(layout.Zones(conf)) > 0 {
+		need.Features = ownZones
+		conf.Features = append(slices.Clip(conf.Features), model.FeatureTimeZones)
+	}
+	j := c.jobs[e.Job]
+	if j != nil && j.planning {
+		conf.Version = Version
+	}
+	c.inspections = append(c.inspections, &inspection{AskInspection: e, asked: c.now, need: need,
 		why: "no executor that is new enough is available"})
-	if j := c.jobs[e.Job]; j != nil {
+	if j != nil {
 		j.inspections++
 		c.markChanged(j)
 	}
@@ -95,7 +106,6 @@ func (c *Core) decideInspections() {
 		return
 	}
 	able, room := c.inspectors()
-	isEmpty := !slices.ContainsFunc(c.executorList, func(x *executor) bool { return x.alive && !x.leaving })
 	running := map[model.JobID]int{}
 	var waiting []*inspection
 	for _, in := range c.inspections {
@@ -109,7 +119,7 @@ func (c *Core) decideInspections() {
 		case in.on != nil:
 			room[in.on]--
 			running[in.Job]++
-		case isEmpty && in.Waits && j.planning:
+		case in.Waits && j.planning && !slices.ContainsFunc(c.executorList, in.suits):
 		case len(in.tried) >= inspectionTries || !slices.ContainsFunc(able, in.mayTry):
 			c.endInspection(in, model.Findings{}, in.why)
 		default:
@@ -136,19 +146,29 @@ func (c *Core) decideInspections() {
 
 // needsExecutorSince returns since when a job cannot continue without an executor; ok is false if it can.
 func (c *Core) needsExecutorSince(j *job) (since time.Time, ok bool) {
-	if j.planning && j.Stopping == nil && j.inspections > 0 {
-		if i := slices.IndexFunc(c.inspections, func(in *inspection) bool { return in.Job == j.ID && in.Waits }); i >= 0 {
-			return c.inspections[i].asked, true
-		}
+	if in := c.awaitedInspection(j); in != nil {
+		return in.asked, true
 	}
 	return j.Running, j.live()
+}
+
+// awaitedInspection returns the oldest inspection for which the plan of a job needs an executor; nil if there is none.
+func (c *Core) awaitedInspection(j *job) *inspection {
+	if j.planning && j.Stopping == nil && j.inspections > 0 {
+		if i := slices.IndexFunc(c.inspections, func(in *inspection) bool { return in.Job == j.ID && in.Waits }); i >= 0 {
+			return c.inspections[i]
+		}
+	}
+	return nil
 }
 
 // JobStopped is InspectionEnded.Why if the job does not need the answer any more.
 const JobStopped = "the job is stopped"
 
+func (in *inspection) suits(x *executor) bool { return !x.leaving && x.mayRun(in.need) }
+
 func (in *inspection) mayTry(x *executor) bool {
-	return !slices.Contains(in.tried, x.id) && !slices.ContainsFunc(in.Inspection.Conf.Features, x.lacks)
+	return in.suits(x) && !slices.Contains(in.tried, x.id)
 }
 
 // nextInspection returns the oldest inspection for an executor, of the job that runs the fewest; nil if there is none.
@@ -174,12 +194,12 @@ func (j *job) maxInspections() int {
 	return n
 }
 
-// inspectors returns the executors that run inspections, or may do so when they have registered again, and how many
+// inspectors returns the executors that take inspections, or may do so when they have registered again, and how many
 // each can run now.
 func (c *Core) inspectors() (able []*executor, room map[*executor]int) {
 	room = map[*executor]int{}
 	for _, x := range c.executorList {
-		if !x.alive || x.leaving || len(x.hangs) > 0 || x.lacks(model.FeatureInspections) {
+		if !x.alive || x.leaving || len(x.hangs) > 0 {
 			continue
 		}
 		able = append(able, x)
@@ -189,9 +209,4 @@ func (c *Core) inspectors() (able []*executor, room map[*executor]int) {
 		}
 	}
 	return able, room
-}
-
-// lacks reports whether a live executor has registered without a feature.
-func (x *executor) lacks(f model.Feature) bool {
-	return x.alive && x.registered && !x.programs.Features.Has(f)
 }

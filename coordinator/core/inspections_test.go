@@ -26,7 +26,7 @@ func newInspecting(t *testing.T, spec model.JobSpec) inspecting {
 // inspector returns the registration of the executor whose name is the number of its session.
 func inspector(session uint64, threads int) Received {
 	return Received{Session: session, Message: message.Register{Executor: model.ExecutorID(fmt.Sprint(session)),
-		Threads: threads, Slots: 1, Memory: 1 << 30, Features: []model.Feature{model.FeatureInspections}}}
+		Threads: threads, Slots: 1, Memory: 1 << 30, Version: Version}}
 }
 
 // expect compares what an event causes for inspections.
@@ -50,7 +50,7 @@ func (e inspecting) expect(ev Event, want string) {
 
 func TestAnInspectionTriesOtherExecutors(t *testing.T) {
 	e := newInspecting(t, model.JobSpec{})
-	e.command("register old")
+	e.command("register old version=17")
 	e.expect(AskInspection{ID: 1, Job: "j"}, "1: no executor that is new enough is available")
 	for session := range uint64(4) {
 		e.handle(inspector(11+session, 1))
@@ -69,7 +69,7 @@ func TestAnInspectionNeedsTheSameTimeZones(t *testing.T) {
 	ask.Inspection.Conf.Where = "ts < '2026-12-01 America/Vancouver'"
 	e.expect(ask, "1: no executor that is new enough is available")
 	e.handle(Received{Session: 12, Message: message.Register{Executor: "12", Threads: 1, Slots: 1, Memory: 1 << 30,
-		Features: []model.Feature{model.FeatureInspections, model.FeatureTimeZones}}})
+		Version: Version, Features: []model.Feature{model.FeatureTimeZones}}})
 	ask.ID = 2
 	e.expect(ask, "2 to 12")
 }
@@ -132,11 +132,32 @@ func TestAPlanWaitsForTheFirstExecutor(t *testing.T) {
 		return e
 	}
 	waiting().expect(inspector(11, 1), "2 to 11")
-	waiting().expect(Received{11, message.Register{Executor: "old", Threads: 1, Slots: 1}}, "2"+none)
 	e := waiting()
+	e.expect(Received{10, message.Register{Executor: "old", Threads: 1, Slots: 1}}, "")
+	e.pass(2*DefaultNoExecutorGrace, map[model.ExecutorID]uint64{"old": 10})
+	e.waits("j", "the executor old has an older version of sluice: replace it")
+	e.expect(inspector(11, 1), "2 to 11")
+	e = waiting()
 	e.now, _ = e.core.NextDeadline()
 	e.expect(Tick{}, "2: "+JobStopped)
 	if f := e.statusOf("j").Failure; f == nil || f.Reason != model.ReasonNoExecutors {
 		t.Errorf("got the failure %v, want one for the lack of executors", f)
+	}
+}
+
+func TestAnInspectionCarriesTheVersionOfItsPlan(t *testing.T) {
+	e := newInspecting(t, model.JobSpec{})
+	e.handle(inspector(11, 4))
+	sent := func(id uint64) int {
+		m := actionsOf[Send](e.handle(AskInspection{ID: id, Job: "j"}))[0].Message
+		e.handle(Received{11, message.Inspected{ID: id}})
+		return m.(message.Inspect).Inspection.Conf.Version
+	}
+	if got := sent(1); got != Version {
+		t.Errorf("an inspection for a new plan has the version %d, want %d", got, Version)
+	}
+	e.command("plan j released")
+	if got := sent(2); got != 0 {
+		t.Errorf("the check of a released plan has the version %d, which would change its meaning", got)
 	}
 }

@@ -86,7 +86,7 @@ type job struct {
 	shapes          []scheduler.Shape // derived from Conf, Planned and Change
 	outlines        []outline         // of the first Splits
 	followUp        *job              // the job that continues this one
-	allReadVersion  bool              // all coordinators of the cluster can read entries of Version
+	allReadVersion  bool              // see PublishDone.AllRead
 	planning        bool              // the plan is in line, or PlanJob has no answer yet
 	turn            turn              // valid while planning is set
 	inspections     int               // the number of those without an answer
@@ -101,7 +101,8 @@ type job struct {
 	failedTask      *model.TaskStatus // of the newest failed attempt
 	changed         bool              // it is in Core.changed
 	noProgramsSince time.Time         // since when no executor runs a program of the job; zero while one does
-	lostInARow      int               // map outputs, since a stage has started or a task has written files
+	upgrade         upgradeWait
+	lostInARow      int // map outputs, since a stage has started or a task has written files
 	fetches         fetches
 }
 

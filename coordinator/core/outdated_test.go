@@ -15,7 +15,9 @@ func TestReceiptWarnsOfOutdatedExecutors(t *testing.T) {
 		first  string
 		format model.Format
 		warns  bool
-	}{{"outdated", model.FormatParquet, true}, {"", model.FormatParquet, false}, {"outdated", model.FormatCSV, false}} {
+	}{
+		{"version=14", model.FormatParquet, true}, {"", model.FormatParquet, false}, {"version=14", model.FormatCSV, false},
+	} {
 		e := newEnv(t, Config{})
 		e.command("register a " + c.first)
 		e.command("submit j")
@@ -44,8 +46,8 @@ func TestReceiptWarnsOfOutdatedExecutors(t *testing.T) {
 // TestOutdatedExecutorWaitsForTheOthersAfterARestart requires that the order of registrations does not matter.
 func TestOutdatedExecutorWaitsForTheOthersAfterARestart(t *testing.T) {
 	e := newEnv(t, Config{})
-	for _, line := range []string{"register a outdated", "register b", "submit j", "plan j kind=none splits=3", "restart",
-		"register a outdated prev=1", "register b prev=1"} {
+	for _, line := range []string{"register a version=14", "register b", "submit j", "plan j kind=none splits=3 released",
+		"restart", "register a version=14 prev=1", "register b prev=1"} {
 		e.command(line)
 		if running := e.core.sched.Running(e.incarnation("a")); len(running) > 0 {
 			t.Fatalf("after %q the outdated executor runs %v", line, running)

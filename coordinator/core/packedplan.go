@@ -1,14 +1,12 @@
 package core
 
 import (
-	"slices"
-
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// maxPlainParts is the number of parts with lists up to which a plan is stored in the form that all releases read. That
-// is about 10,000 files.
+// maxPlainParts is the number of parts with lists up to which a plan is stored unpacked. That is about
+// 10,000 files.
 const maxPlainParts = 16
 
 // PackedLists are blocks of the lists of a plan. Coordinators take them from the journal without unpacking them, which
@@ -45,18 +43,12 @@ type preparedPlan struct {
 }
 
 // Prepared returns the event after the work that needs no state. That takes seconds for a large plan, so the shell
-// calls it outside of its event loop. mayPack reports whether all coordinators can read entries with PackedLists.
+// calls it outside of its event loop. mayPack permits entries with PackedLists.
 func (e Planned) Prepared(mayPack bool) Planned {
 	if e.prepared != nil || e.Plan.Nothing != "" {
 		return e
 	}
 	p, err := arrangeSplits(e.Plan)
-	p.Conf.Features = layout.Features(&p)
-	for i := range p.Stages { // without the feature, an executor takes a stage for one of release 0.6.0
-		if conf := &p.Stages[i].Conf; slices.Contains(p.Conf.Features, model.FeatureTimeZones) {
-			conf.Features = append(slices.Clip(conf.Features), model.FeatureTimeZones)
-		}
-	}
 	change := appendRewrite(&p)
 	var parts []PlanPart
 	if err == nil {

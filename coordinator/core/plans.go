@@ -75,7 +75,7 @@ func (c *Core) askPlan(j *job) {
 	j.planning = true
 	c.tickets++
 	j.turn = turn{ticket: c.tickets}
-	if c.cfg.PlanMemory == 0 {
+	if c.cfg.PlanMemory == 0 && !c.holdsPlan(j) {
 		c.beginPlan(j)
 	}
 }
@@ -86,10 +86,7 @@ func (c *Core) beginPlan(j *job) {
 	if spec.Key == c.firstOfChain(j).Request { // a client sets this key for coordinators that do not support requests
 		spec.Key = ""
 	}
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: !c.anyLacks(model.FeatureSortedParts),
-		OwnSlices: !c.anyLacks(model.FeatureOwnSlices), Slices: !c.anyLacks(model.FeatureSlices),
-		NoMerges: c.anyLacks(model.FeatureMerges), NoBands: c.anyLacks(model.FeatureBands),
-		Submitted: c.firstOfChain(j).Submitted})
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, Submitted: c.firstOfChain(j).Submitted})
 }
 
 // stopPlan ends the planning of a job that is stopped.
@@ -129,7 +126,7 @@ func (c *Core) decidePlans() {
 	if c.cfg.PlanMemory == 0 {
 		return
 	}
-	plans := lists.Filter(c.active, func(j *job) bool { return j.planning })
+	plans := lists.Filter(c.active, func(j *job) bool { return j.planning && !c.holdsPlan(j) })
 	if len(plans) == 0 {
 		return
 	}

@@ -182,3 +182,35 @@ func TestThePlanWarnsOfTooLittleScratch(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyValuesOfThePlanAreSliced checks when a job with shared pages may divide a value among tasks.
+func TestOnlyValuesOfThePlanAreSliced(t *testing.T) {
+	for _, ownSlices := range []bool{false, true} {
+		e := newEnv(t, Config{})
+		e.handle(Received{Session: 100, Message: message.Register{
+			Executor: "a", Addr: "a:1", HostID: "h", Threads: 1, Slots: 1,
+		}})
+		e.command("submit j1")
+		p := testPlan("j1", model.PartitionValue, 1)
+		p.Conf.Partitioning.TwoLevels, p.Conf.Partitioning.OwnSlices = true, ownSlices
+		p.Conf.Partitioning.MaxValues = 1
+		e.handle(Planned{Job: "j1", Plan: p})
+		o := mapOutput(attemptOf(0, 0, 0))
+		o.Values = 1
+		e.handle(Received{Session: 100, Message: message.MapFinished{Incarnation: e.incarnation("a"), Output: o}})
+		if got := e.core.reduceInput(e.core.jobs["j1"], 1).Slices; got != ownSlices {
+			t.Errorf("values are sliced: %v, want %v", got, ownSlices)
+		}
+		e.checkReplay()
+	}
+}
+
+func TestAClusterWithoutExecutorsPlansForTheMemoryOfItsLastOne(t *testing.T) {
+	e := newEnv(t, Config{})
+	e.command("register a threads=2 slots=2 memory=512")
+	e.command("leaving a")
+	e.command("broken a")
+	if slots, memory := e.core.PlanResources(); slots != expectedSlots || memory != 256*mib {
+		t.Errorf("got %d slots of %s", slots, model.Size(memory))
+	}
+}

@@ -46,8 +46,7 @@ func withChange(p layout.Job, files int, superseded int64) layout.Job {
 func changeEnv(t *testing.T, mode model.Mode, cfg Config) *env {
 	e := newEnv(t, cfg)
 	e.handle(Received{Session: 1, Message: message.Register{Executor: "a", Addr: "a:1", Threads: 4, Slots: 2,
-		Classifies: true,
-		Features:   []model.Feature{model.FeatureMasks, model.FeatureTables, model.FeaturePageOrder}}})
+		Classifies: true, Version: Version, Features: model.FeaturesUpTo(Version)}})
 	e.handle(Submit{Job: "j", UUID: "u", Spec: model.JobSpec{Out: "/out", Mode: mode, Where: "x = 1"}})
 	return e
 }
@@ -109,13 +108,14 @@ func TestTheRewriteGetsThePlacesOfTheJob(t *testing.T) {
 	p.Conf.ToTable = &model.TableWriting{Record: "record", Tag: "tag", Staged: true}
 	p.Change.Conf.ToTable = &model.TableWriting{PlainNames: true}
 	p.Change.Masks = []byte("bitmaps")
+	p.SetVersion()
 	a := assignmentsOf(e.handle(Planned{Job: "j", Plan: p}))[0]
 	if a.Threads != 4 {
 		t.Errorf("the only task has %d threads, want all 4", a.Threads)
 	}
 	want := model.JobConf{
 		Job: "j", UUID: "u", Out: "/out", StagingDir: p.Conf.StagingDir, ShareToken: "token",
-		Features: []model.Feature{model.FeatureMasks, model.FeatureTables}, Partitioning: p.Change.Conf.Partitioning,
+		Version: Version, Partitioning: p.Change.Conf.Partitioning,
 	}
 	want.SetSpec(model.JobSpec{Out: "/out", Mode: model.ModeDelete})
 	want.ToTable = &model.TableWriting{Record: "record", Tag: "tag", Staged: true, PlainNames: true}

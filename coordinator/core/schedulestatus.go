@@ -47,6 +47,8 @@ func (c *Core) scheduleDetail(s *schedule, runs *model.ScheduleStatus) string {
 	switch {
 	case s.Cancelled != nil || s.Plan.Over:
 		return "stopping"
+	case j != nil && j.upgrade.why != "":
+		return every + c.detail(j)
 	case j != nil && j.mayBeSkipped() && s.Plan.Compacts:
 		return every + "looking for small files"
 	case j != nil && j.mayBeSkipped():

@@ -21,11 +21,11 @@ import (
 // Commands, several to a block:
 //
 //	submit JOB [key=K] [inputs=N] [replicas=N] [pool=P] [max-threads=N] [max-scratch=MIB] [mode=M]
-//	plan JOB splits=N [kind=none] [execution=fused]        plan-failed JOB [type=COLUMN=TYPE]
+//	plan JOB splits=N [kind=none] [execution=fused] [released]       plan-failed JOB [type=COLUMN=TYPE]
 //	plan JOB splits=N rewrite=N [superseded=N] [search] [nothing]      (see withChange; superseded: in each split)
 //	plan JOB stages=2!|<0!|<1            (2 splits, then stages that read others; ! means that it runs a query)
 //	register X [threads=N] [slots=N] [memory=MIB] [host=H] [prev=N] [leaving] [duckdb] [held=ATTEMPT,...]
-//	           [running=ATTEMPT,...] [follows] [earlier] [masks]
+//	           [running=ATTEMPT,...] [follows] [earlier] [version=N]      (of its release; see model.CurrentVersion)
 //	map X ATTEMPT [rows=N] [as=N]        write X ATTEMPT [rows=N] [in=N]     (as: an older incarnation)
 //	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]       (map and write also take masked=N: rows that are left out)
 //	fetch-failed X ATTEMPT source=ATTEMPT holder=X@N [unreachable] [unclassified]
@@ -189,6 +189,9 @@ func (e *env) command(line string) string {
 				p = layout.Job{Nothing: "no row matches", Change: p.Change}
 			}
 		}
+		if !a.has("released") {
+			p.SetVersion()
+		}
 		return describe(e.handle(Planned{Job: job(), Plan: p}))
 	case "plan-failed":
 		f := model.Failf(model.ReasonInput, "/in/1: not a Parquet file")
@@ -238,13 +241,12 @@ func (e *env) executorCommand(a args) string {
 		r := message.Register{Executor: x, Previous: uint64(a.number("prev", 0)), Addr: string(x) + ":1", HostID: "h",
 			Node:    a.keys["node"],
 			Threads: a.number("threads", 2), Slots: a.number("slots", 1), Memory: int64(a.number("memory", 0)) * mib,
-			Running: a.attempts("running"), Leaving: a.has("leaving"), Stages: !a.has("first-release"),
+			Running: a.attempts("running"), Leaving: a.has("leaving"),
 			Follows: a.has("follows"), Classifies: !a.has("earlier")}
-		if r.Stages && !a.has("outdated") {
-			r.Features = append([]model.Feature{model.FeaturePageOrder}, model.EarlyFeatures...)
-		}
-		if a.has("masks") {
-			r.Features = append(r.Features, model.FeatureMasks)
+		version := a.number("version", Version)
+		r.Stages, r.Features = version > model.VersionFirst, model.FeaturesUpTo(version)
+		if version >= model.VersionOneRule {
+			r.Version = version
 		}
 		if a.has("duckdb") {
 			r.DuckDB = "v1.5.0"

@@ -72,8 +72,7 @@ func (c *Core) durable() snapshot {
 func (c *Core) snapshotVersion() int {
 	version := model.VersionFirst
 	for _, j := range c.active {
-		version = max(version, PlanVersion(j.Conf.Features, len(j.Planned) > 0), specVersion(&j.Spec, j.Continues),
-			keyVersion(j.KeyMarker))
+		version = max(version, planVersion(&j.Conf, j.Planned, j.KeyMarker), specVersion(&j.Spec, j.Continues))
 		if !j.Parts.Packed.IsZero() {
 			version = max(version, model.VersionScale)
 		}

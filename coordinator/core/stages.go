@@ -1,10 +1,8 @@
 package core
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
@@ -34,6 +32,7 @@ func (j *job) plannedShapes() []scheduler.Shape {
 		shapes = append(shapes, scheduler.Shape{Kind: model.TaskDirect, Rewrites: true})
 	}
 	for i := range shapes {
+		shapes[i].Program.Version = c.Version
 		shapes[i].Program.Features = scheduler.NewFeatures(c.Features)
 		shapes[i].Records = c.RecordOutput()
 	}
@@ -305,50 +304,32 @@ func (c *Core) unfinishedPrograms(j *job) []scheduler.Programs {
 	return need
 }
 
-// lacksPrograms returns programs of a job that no executor runs. An executor that has not registered since this process
-// started may run all of them.
+// lacksPrograms returns what a job needs now, and no executor runs.
 func (c *Core) lacksPrograms(j *job) (lack scheduler.Programs, ok bool) {
-	for _, need := range c.unfinishedPrograms(j) {
-		if !slices.ContainsFunc(c.executorList,
-			func(x *executor) bool { return x.alive && (!x.registered || x.programs.Covers(need)) }) {
+	var needs []scheduler.Programs
+	if in := c.awaitedInspection(j); in != nil {
+		needs = append(needs, in.need)
+	} else if j.live() {
+		needs = c.unfinishedPrograms(j)
+	}
+	for _, need := range needs {
+		if !slices.ContainsFunc(c.executorList, func(x *executor) bool { return x.mayRun(need) }) {
 			return need, true
 		}
 	}
 	return scheduler.Programs{}, false
 }
 
-// noProgramsText describes what executors need to run the programs, and which executors have an older version.
-func (c *Core) noProgramsText(lack scheduler.Programs) string {
-	var old []string
-	var unknown []model.Feature
-	for _, x := range c.executorList {
-		missing := lack.Features.Without(x.programs.Features)
-		lacksStages := lack.Stages && !x.programs.Stages
-		if x.alive && (len(missing) > 0 || lacksStages) {
-			old = append(old, string(x.id))
-			unknown = missing
-		}
-	}
-	if len(old) == 0 || slices.ContainsFunc(c.executorList,
-		func(x *executor) bool { return x.alive && !slices.Contains(old, string(x.id)) }) {
-		if lack.Commands {
-			return "no executor runs commands: start some with --allow-exec"
-		}
-		return "no executor runs queries: install DuckDB where they run, or name it with --duckdb"
-	}
-	what := make([]string, 0, len(unknown)+1)
-	if lack.Stages {
-		what = append(what, "queries")
-	}
-	for _, f := range unknown {
-		what = append(what, cmp.Or(model.Features[f], string(f)))
-	}
-	if len(old) > maxOldNames {
-		old = append(old[:maxOldNames:maxOldNames], fmt.Sprintf("%d more", len(old)-maxOldNames))
-	}
-	return fmt.Sprintf("no executor supports what the job needs (%s): replace those with an older version of sluice: %s",
-		strings.Join(what, "; "), strings.Join(old, ", "))
+// mayRun reports whether an executor is alive and runs what is needed. One that has not registered since this process
+// started may run everything.
+func (x *executor) mayRun(need scheduler.Programs) bool {
+	return x.alive && (!x.registered || x.programs.Covers(need))
 }
 
-// maxOldNames limits the executors that a message names.
-const maxOldNames = 5
+// noProgramsText describes what executors need to run the programs.
+func noProgramsText(lack scheduler.Programs) string {
+	if lack.Commands {
+		return "no executor runs commands: start some with --allow-exec"
+	}
+	return "no executor runs queries: install DuckDB where they run, or name it with --duckdb"
+}

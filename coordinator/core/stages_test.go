@@ -43,26 +43,16 @@ func TestPlansThatCannotRunAreRefused(t *testing.T) {
 }
 
 // TestOnlyJobsWithProgramsNeedTheNewVersion requires that coordinators which know version 2 can read the journal of a
-// cluster without jobs with programs.
+// cluster without new plans, and without jobs with programs.
 func TestOnlyJobsWithProgramsNeedTheNewVersion(t *testing.T) {
 	e := newEnv(t, Config{})
-	newest := func() (v int) {
-		for _, b := range e.journal {
-			var entry Entry
-			if err := json.Unmarshal(b, &entry); err != nil {
-				t.Fatal(err)
-			}
-			v = max(v, entry.Version)
-		}
-		return v
-	}
 	e.command("submit j1")
-	e.command("plan j1")
-	if v := newest(); v != 2 || e.core.snapshotVersion() != 2 {
+	e.command("plan j1 released")
+	if v := e.newestEntry(); v != 2 || e.core.snapshotVersion() != 2 {
 		t.Errorf("an ordinary job has entries of version %d and snapshots of version %d", v, e.core.snapshotVersion())
 	}
 	e.handle(Submit{Job: "j2", Spec: model.JobSpec{Stages: []model.StageSpec{{SQL: "select 1"}}}})
-	if v := newest(); v != 3 || e.core.snapshotVersion() != 3 {
+	if v := e.newestEntry(); v != 3 || e.core.snapshotVersion() != 3 {
 		t.Errorf("a job with programs has entries of version %d and snapshots of version %d", v, e.core.snapshotVersion())
 	}
 	e.checkReplay()

@@ -19,7 +19,7 @@ func (c *Core) status(first *job) model.JobStatus {
 		Stages: j.Final, RowsTotal: j.InRows, Failure: j.Failure, Receipt: j.Receipt, TraceParent: first.TraceParent,
 		RunOf: first.RunOf, Request: first.Request, Warnings: j.warningTexts(), NoteDetails: j.warnings(),
 	}
-	if why := j.waitsFor(); why != "" {
+	if why := cmp.Or(j.upgradeText(), j.waitsFor()); why != "" {
 		s.SetWaiting(why)
 	}
 	if !j.State.Terminal() {
@@ -48,6 +48,8 @@ func (c *Core) detail(j *job) string {
 		return "stopping"
 	case j.Stopping != nil:
 		return fmt.Sprintf("stopping: %s", step)
+	case j.upgrade.why != "":
+		return "waiting: " + j.upgradeText()
 	case j.State == model.JobPlanning && !lacksExecutor:
 		return j.planDetail()
 	case j.State == model.JobPublishing && step == "" && j.pubFailure != nil:
@@ -60,7 +62,7 @@ func (c *Core) detail(j *job) string {
 	case !j.noProgramsSince.IsZero():
 		lack, _ := c.lacksPrograms(j)
 		return fmt.Sprintf("waiting until %s: %s", j.noProgramsSince.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"),
-			c.noProgramsText(lack))
+			noProgramsText(lack))
 	}
 	if text := cmp.Or(c.hangDetail(j), c.suspectDetail(j), c.sched.WhyDeferred(j.ID), j.lossText()); text != "" {
 		return text

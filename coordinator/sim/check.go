@@ -32,6 +32,7 @@ import (
 //  14. Plans kill no coordinator together, and one that waits holds up no other. A plan that kills runs alone after two
 //     deaths, and fails its job, and no other, after four. An orderly stop is no death.
 //  15. After its timeout a job starts no attempt. It fails neither before its timeout nor after its commit.
+//  16. No older process gets a new plan, neither as a task nor as an entry; see upgrade.go.
 //
 // capacity.go, autoscaler.go and scratch.go have the checks from 20 on, which concern the use of resources.
 type checker struct {

@@ -9,10 +9,11 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Numbers of the properties of plans and timeouts; see checker.
+// Numbers of the properties of plans, timeouts and versions; see checker.
 const (
 	checkPlans    = 14
 	checkTimeouts = 15
+	checkVersions = 16
 )
 
 const (
@@ -33,6 +34,9 @@ type planState struct {
 
 // planEntry checks the entries that concern plans and timeouts.
 func (c *checker) planEntry(e *core.Entry) {
+	if e.Version == core.Version && c.w.cluster.hasOlder() {
+		c.fail(checkVersions, "an entry %s has a version that a coordinator cannot read", e.Kind())
+	}
 	switch {
 	case e.JobSubmitted != nil:
 		c.w.jobOf(e.JobSubmitted.Job).planState.submitted = e.Now
@@ -120,7 +124,7 @@ func (c *checker) plans(leader *coordinator, heap int64) {
 	inLine := len(c.unplanned()) > len(leader.plans) ||
 		slices.ContainsFunc(leader.plans, func(p *simPlan) bool { return p.Activity == core.PlanComputes })
 	switch {
-	case isBusy || len(computing) > 0 || !inLine:
+	case isBusy || len(computing) > 0 || !inLine || c.w.cluster.hasOlder():
 		leader.idleSteps = 0
 	case time.Duration(leader.idleSteps)*planStep > longestInLine:
 		c.fail(checkPlans, "plans that wait have held up the others for %v", longestInLine)

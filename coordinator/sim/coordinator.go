@@ -56,6 +56,7 @@ func newCluster(w *World) *cluster {
 	if !w.profile.enabled[RepeatedSubmit] && w.rng.chance(300) {
 		cl.cfg.KeepJobs = 40 * time.Second
 	}
+	cl.planUpgrade()
 	cl.replica = core.New(cl.cfg)
 	cl.start()
 	cl.watch()

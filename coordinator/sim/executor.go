@@ -28,6 +28,7 @@ type executor struct {
 	slowUntil   time.Duration
 	leaving     bool
 	silentFor   int  // seconds since gossip last reached it
+	isOld       bool // it has not been replaced yet; see upgrade.go
 	follows     bool // see message.Register
 
 	// Faults of the shuffle; see fetch.go.
@@ -83,6 +84,7 @@ func (w *World) newExecutor() *executor {
 		x.capacity = int64(w.rng.between(4, 60)) * rowBytes
 	}
 	w.executors = append(w.executors, x)
+	x.planUpgrade()
 	x.start()
 	return x
 }
@@ -171,7 +173,7 @@ func (x *executor) connect() {
 	}
 	r.MaxSlots = x.maxSlots
 	if x.follows { // the others stand for earlier releases
-		r.Features = append([]model.Feature{model.FeaturePageOrder, model.FeatureMasks}, model.EarlyFeatures...)
+		r.Version, r.Features = x.version(), features
 	}
 	if x.duckDB {
 		r.DuckDB = "v1.5.0"

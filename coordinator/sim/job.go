@@ -194,7 +194,11 @@ func (w *World) finishPlan(c *coordinator, id model.JobID) {
 		return
 	}
 	c.take(j)
-	c.receive(core.Planned{Job: id, Plan: j.plan(id)})
+	p := j.plan(id)
+	if !w.profile.enabled[EarlierVersion] { // such executors run only the plans from before an upgrade
+		p.SetVersion()
+	}
+	c.receive(core.Planned{Job: id, Plan: p})
 }
 
 func (j *simJob) plan(id model.JobID) layout.Job {

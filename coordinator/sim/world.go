@@ -19,6 +19,8 @@ type Options struct {
 	Executors int
 	// Changes makes all jobs change rows that can. Otherwise the seed selects some, unless Only is set.
 	Changes bool
+	// Upgrade begins with the processes of the last release, except for the leader, and replaces them one by one.
+	Upgrade bool
 	// LetPanic states that a panic of the tested code ends the program, with its stack trace. Otherwise it is reported
 	// as a violation.
 	LetPanic bool

@@ -29,9 +29,8 @@ type Collector struct {
 	files  [2]int // number of files without rows and with rows
 	// partitions are the different values of keyPartitions, in ascending order.
 	partitions []string
-	// spark is the latest version of Spark among the files. early is the result of NeedsMark.
+	// spark is the latest version of Spark among the files.
 	spark string
-	early bool
 
 	known map[any]described // by key-value metadata in memory, which the files of one writer share
 }
@@ -73,7 +72,7 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 		c.order = f.KeyValue().Keys()
 		c.first = number
 	}
-	c.noteMark(d.pairs[keySparkVersion], old)
+	c.spark = max(c.spark, d.pairs[keySparkVersion])
 	g := c.groups[key]
 	switch {
 	case g == nil:
@@ -184,7 +183,7 @@ func (c *Collector) Clone(renames ...model.Rename) *Collector {
 		groups[key] = &own
 	}
 	return &Collector{groups: groups, others: c.others, order: c.order, copied: slices.Clone(c.copied), index: c.index,
-		first: c.first, files: c.files, partitions: slices.Clone(c.partitions), spark: c.spark, early: c.early}
+		first: c.first, files: c.files, partitions: slices.Clone(c.partitions), spark: c.spark}
 }
 
 // Join returns the metadata of a job that reads the files with a schema. Files without rows are used only if there are

@@ -36,25 +36,15 @@ func ForTable(kv metadata.KeyValueMetadata) metadata.KeyValueMetadata {
 // ForTable returns the metadata of a job that adds the rows of the files to a table.
 func (c *Collector) ForTable() metadata.KeyValueMetadata { return gregorianList(c.spark) }
 
-// NeedsMark reports whether a file of Spark may have values that Spark reads differently without the mark.
-func (c *Collector) NeedsMark() bool { return c.early }
-
-// noteMark records the version of Spark in a file, if it has one. The caller holds the lock.
-func (c *Collector) noteMark(version string, old []oldLeaf) {
-	c.spark = max(c.spark, version)
-	c.early = c.early || (version != "" && len(old) > 0)
-}
-
 // AddOfTable adds a data file to a result of OfTable.
 func (c *Collector) AddOfTable(f *parquet.File) {
 	version := f.KeyValue().FindValue(keySparkVersion)
 	if version == nil {
 		return
 	}
-	old := oldLeaves(f)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.noteMark(*version, old)
+	c.spark = max(c.spark, *version)
 	c.groups[""].pairs = gregorianMark(c.spark)
 }
 

@@ -1,19 +1,9 @@
 package filemeta
 
-import (
-	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/parquet/metadata"
-	"github.com/apache/arrow-go/v18/parquet/schema"
-)
+import "github.com/apache/arrow-go/v18/arrow"
 
-// Refines reports whether values have another meaning without the metadata: durations, extension types, and the time
-// zones in which timestamps are shown.
-func Refines(sc *schema.Schema, kv metadata.KeyValueMetadata) bool {
-	p := pairsOf(kv)
-	a := decodeArrow(p[keyArrow])
-	return unitsOf(sc, a, decodeSpark(p[keySparkRow])) != nil || (a.known() && anyRefines(a.schema.Fields()))
-}
-
+// anyRefines reports whether values have another meaning without the metadata: extension types, and the time zones in
+// which timestamps are shown.
 func anyRefines(fields []arrow.Field) bool {
 	for _, f := range fields {
 		if labelOf(f).name != "" {

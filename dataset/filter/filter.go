@@ -20,8 +20,7 @@ import (
 type Filter struct {
 	root   *node
 	leaves []int
-	// extended is the result of IsExtended, and zoneless that of Zoneless.
-	extended bool
+	// zoneless is the result of Zoneless.
 	zoneless []string
 }
 
@@ -104,7 +103,6 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 		return nil, model.Failf(model.ReasonUser, "where: like needs text, and column %q is %s: compare it with =, < or "+
 			"between, or make it text with --type", name, pq.Describe(col.SchemaNode()))
 	}
-	f.extended = f.extended || n.kind == kindLike
 	for _, value := range n.values {
 		if value.isTime {
 			key, err := keyOfTime(l, name, value.text)
@@ -153,7 +151,7 @@ func (f *Filter) valueFor(l *spark.Leaf, name, text string) ([]byte, error) {
 	v, err := parseValue(l, text)
 	hasZone, problem := strings.HasSuffix(text, "Z"), ""
 	if t, isTime := parseTime(text); err != nil && isTime && l.TicksPerDay() > 1 {
-		f.extended, hasZone = true, t.zone != ""
+		hasZone = t.zone != ""
 		text, problem = t.inUTC(IsInstant(l.Column()))
 		if problem == "" {
 			v, err = parseValue(l, text)
@@ -168,9 +166,6 @@ func (f *Filter) valueFor(l *spark.Leaf, name, text string) ([]byte, error) {
 	}
 	return v, nil
 }
-
-// IsExtended reports whether the expression needs model.FeatureConditions.
-func (f *Filter) IsExtended() bool { return f.extended }
 
 // Zoneless returns the columns of instants that the expression compares with a time without a zone, which is in UTC.
 func (f *Filter) Zoneless() []string { return f.zoneless }

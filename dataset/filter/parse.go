@@ -404,7 +404,7 @@ func (p *parser) column() []string {
 	}
 }
 
-// QuoteNumbers makes the expression compare texts with numbers as texts, as in plans without model.FeatureTextNumbers.
+// QuoteNumbers makes the expression compare texts with numbers as texts, as the plans of the first releases do.
 func (e *Expr) QuoteNumbers() {
 	e.root.each(func(n *node) {
 		for i := range n.values {

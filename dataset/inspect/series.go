@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -52,7 +51,6 @@ func IsOptional(ctx context.Context) bool { return ctx.Value(optionalKey{}) != n
 // Start returns the answers to a request, for which the caller must call Stop. Executors work ahead of Take.
 func (s Series[P]) Start(ctx context.Context, r Request[P]) *Answers {
 	ctx, stop := context.WithCancel(context.WithValue(ctx, optionalKey{}, true))
-	r.Conf.Features = append(slices.Clip(r.Conf.Features), model.FeatureSamples)
 	a := &Answers{numChunks: r.NumChunks, partChunks: min(r.NumChunks/numInspections+1, maxChunks), stop: stop,
 		announce: r.Announce}
 	a.ask = func(from, to int) [][]byte {

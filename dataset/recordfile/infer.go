@@ -78,8 +78,6 @@ type arrowSchemas struct {
 	columns []arrowColumn
 	place   map[string][]int // of the columns with a name, in their order
 	meta    arrow.Metadata
-	// converts states that the files need model.FeatureArrowTypes.
-	converts bool
 }
 
 // add joins the columns of a file with those of the files before.
@@ -148,7 +146,6 @@ func (s *arrowSchemas) commonType(ctx context.Context, c *arrowColumn, own arrow
 		}
 		return dt, nil
 	}
-	s.converts = true
 	if dt != nil && !s.options.JoinByName && !typed {
 		if wider, ok := widerNumbers(dt, c.Type, own); ok {
 			c.wider = c.wider || wider
@@ -232,9 +229,6 @@ func (s *arrowSchemas) result(files int) (textinfer.Result, error) {
 				"%s: column %q is a union, which has no null for the rows of files without the column; leave them out of the input",
 				c.from, c.Name)
 		}
-	}
-	if s.converts {
-		out.Features = append(out.Features, model.FeatureArrowTypes)
 	}
 	out.Schema = arrow.NewSchema(fields, &s.meta)
 	return out, nil

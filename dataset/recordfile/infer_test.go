@@ -2,7 +2,6 @@ package recordfile
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"testing"
 
@@ -101,25 +100,6 @@ func TestArrowSchemasAreJoined(t *testing.T) {
 		c.want.Name = "v"
 		if !got.Schema.Field(0).Equal(c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got.Schema.Field(0), c.want)
-		}
-	}
-}
-
-// Released executors keep the tasks for the files that they can read together.
-func TestOnlyNewJoinsOfArrowFilesAreAFeature(t *testing.T) {
-	for _, c := range []struct {
-		other arrow.DataType
-		typed []string
-		want  bool
-	}{
-		{other: arrow.Null}, {other: arrow.PrimitiveTypes.Float64, typed: []string{"v"}},
-		{other: arrow.PrimitiveTypes.Int64, want: true},
-	} {
-		files := []record.Source{arrowFile(t, "a", arrow.Field{Type: arrow.PrimitiveTypes.Int32}, `[]`),
-			arrowFile(t, "b", arrow.Field{Type: c.other, Nullable: true}, `[]`)}
-		got, err := Infer(t.Context(), model.FormatArrow, files, formats.Options{Typed: c.typed}, textinfer.Limits{})
-		if err != nil || slices.Contains(got.Features, model.FeatureArrowTypes) != c.want {
-			t.Errorf("%s: features %v, error %v", c.other, got.Features, err)
 		}
 	}
 }

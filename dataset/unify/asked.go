@@ -85,7 +85,6 @@ func (l *leaf) takeTimes(r *timeReader, then converter) {
 		return
 	}
 	l.nulls, l.printed = false, true
-	l.feature = model.FeatureDeclaredTypes
 	l.misfit = func(v []byte) error {
 		_, err := r.ticks(v)
 		return err

@@ -1,7 +1,6 @@
 package unify
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -78,12 +77,4 @@ func around(want, field schema.Node) levels {
 		l.defs = append(l.defs, 0)
 	}
 	return l
-}
-
-// takesFields reports whether a schema has a column that a job makes from a field of a file.
-func takesFields(want, file *schema.Schema, renames model.Renames) bool {
-	return slices.ContainsFunc(renames, func(r model.Rename) bool {
-		n := Origin(file, renames, r.To)
-		return n != nil && file.Root().FieldIndexByName(r.To) < 0 && want.Root().FieldIndexByName(r.To) >= 0
-	})
 }

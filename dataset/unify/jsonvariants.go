@@ -7,7 +7,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/variant"
 	"github.com/sluice-engine/sluice/internal/quote"
-	"github.com/sluice-engine/sluice/model"
 )
 
 func isJSON(n schema.Node) bool { return n.LogicalType().Equals(schema.JSONLogicalType{}) }
@@ -22,7 +21,7 @@ func JSONAdvice(leaf schema.Node) string {
 func (m *mapper) variantOfText(want *schema.GroupNode, file schema.Node, l levels) {
 	for _, n := range Leaves(want) {
 		out := m.stored(file, l.enter(want, file).enterAs(n.RepetitionType(), parquet.Repetitions.Required))
-		out.printed, out.feature = true, model.FeatureJSONVariants
+		out.printed = true
 		out.convert = variant.AppendMetadata
 		if n.Name() == variant.Value { // one of the two leaves is enough to refuse a row
 			out.convert, out.misfit = variant.AppendValue, variant.CheckJSON

@@ -43,11 +43,8 @@ type Mapping struct {
 
 	leaves []leaf         // nil if the schemas are equal
 	file   *schema.Schema // nil if leaves is
-	// renames are those of NewInputMapping, and takesFields states that they select a field of the file.
-	renames     model.Renames
-	takesFields bool
-	// otherCase states that the names of a column differ in case.
-	otherCase bool
+	// renames are those of NewInputMapping.
+	renames model.Renames
 	// maxLengths has the most characters of the values in some leaves.
 	maxLengths map[int]int
 	// hasDeletes is that of model.TableWriting.
@@ -86,8 +83,6 @@ type leaf struct {
 	// printed means that the values are converted to or from text, or by a unit, so the bounds of
 	// the source do not apply.
 	printed bool
-	// feature is what an executor must know to create the leaf; "" if all executors can.
-	feature model.Feature
 	// inherited replaces the nulls of a flat leaf of INT64; nil for most leaves.
 	inherited *inherited
 	// lacked is the outermost node above the leaf, or the leaf itself, that the file does not have; nil if none.
@@ -140,8 +135,7 @@ func NewInputMapping(want, file *schema.Schema, renames model.Renames, relPath s
 			}
 		}
 	}
-	return &Mapping{leaves: m.out, file: file, otherCase: m.otherCase, renames: renames,
-		takesFields: takesFields(want, file, renames)}, nil
+	return &Mapping{leaves: m.out, file: file, renames: renames}, nil
 }
 
 // Same reports whether every leaf is read unchanged from the same leaf of the file.
@@ -168,7 +162,6 @@ type mapper struct {
 	ordinals   map[schema.Node]int // of the file's leaves
 	out        []leaf
 	fromPath   []string // top-level columns that are treated as missing in the file
-	otherCase  bool     // the names of a column differ in case
 	renames    model.Renames
 }
 
@@ -235,9 +228,6 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			m.setLacked(first, n)
 			continue
 		}
-		if !byPlace && n.Name() != twin.Name() {
-			m.otherCase = true
-		}
 		next := l.enter(n, twin)
 		g, group := n.(*schema.GroupNode)
 		gf, groupToo := twin.(*schema.GroupNode)
@@ -268,10 +258,6 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 		out.convert = c.convert
 		out.fits = c.fits
 		out.nulls = !ok
-		out.feature = c.feature
-		if !ok {
-			out.feature = model.FeatureJoinedTypes
-		}
 		m.out = append(m.out, out)
 	}
 }
@@ -354,7 +340,7 @@ func (m *mapper) empty(n schema.Node, source int, l levels, objects bool) {
 		return
 	}
 	out := leaf{column: m.want.Column(len(m.out)), source: source, def: l.def, missing: true, rep: l.rep, nulls: true,
-		objects: objects, refused: l.refused, feature: model.FeatureJoinedTypes}
+		objects: objects, refused: l.refused}
 	out.defs = append([]uint8(nil), l.defs...)
 	for len(out.defs) <= int(m.file.Column(source).MaxDefinitionLevel()) {
 		out.defs = append(out.defs, l.def)

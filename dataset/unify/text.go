@@ -11,7 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/civil"
-	"github.com/sluice-engine/sluice/model"
 )
 
 // Print makes the mapping print the values of leaves that are text in the wanted schema and have another type in the
@@ -25,7 +24,6 @@ func (m *Mapping) Print(columns []string) {
 		}
 		if convert := printer(l.from); convert != nil {
 			l.convert = convert
-			l.feature = model.FeatureAsText
 			l.nulls, l.printed = false, true
 		}
 	}

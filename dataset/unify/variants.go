@@ -8,7 +8,6 @@ import (
 
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/variant"
-	"github.com/sluice-engine/sluice/model"
 )
 
 // A variant is one value, although a file can store it in many leaves. Writers choose these leaves for each file, so
@@ -163,7 +162,7 @@ func (m *mapper) variant(want schema.Node, file *schema.GroupNode, l levels) boo
 			continue
 		}
 		m.out = append(m.out, leaf{column: m.want.Column(len(m.out)), source: m.ordinals[metadata], defs: l.defs,
-			variant: v, printed: true, feature: model.FeatureVariants})
+			variant: v, printed: true})
 	}
 	return true
 }

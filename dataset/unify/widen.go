@@ -9,7 +9,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	pq "github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/model"
 )
 
 // leafType is the type of a leaf.
@@ -162,7 +161,6 @@ type converter func(dst, v []byte) []byte
 type conversion struct {
 	convert converter           // nil if both types store values in the same way
 	fits    func(v []byte) bool // reports whether a value can be converted; nil if all can
-	feature model.Feature       // see featureOf
 }
 
 // conversionOf returns the conversion of a leaf to a type that widest has chosen, or that a dataset has to which the
@@ -172,14 +170,10 @@ func conversionOf(from, to *schema.Column) (c conversion, ok bool) {
 	if a.same(b) {
 		return conversion{}, true
 	}
-	c, ok = widening(a, b)
-	if ok {
-		c.feature = featureOf(a, b)
+	if c, ok = widening(a, b); ok {
 		return c, true
 	}
-	c, ok = narrowing(a, b)
-	c.feature = model.FeatureDatasetTypes
-	return c, ok
+	return narrowing(a, b)
 }
 
 // widening returns the conversion to a type that widest has chosen.

@@ -141,7 +141,7 @@ func surveyed(t testing.TB, spec model.JobSpec, threads int, execution model.Exe
 		t.Fatal(err)
 	}
 	prepared, err := plan.Prepare(t.Context(), spec, plan.Request{ID: "job-1", UUID: testUUID, Slots: threads,
-		OwnSlices: true, AnyOutput: true, Site: plan.Site{FS: vfs.OS, Threads: threads, Memory: 8 << 30,
+		AnyOutput: true, Site: plan.Site{FS: vfs.OS, Threads: threads, Memory: 8 << 30,
 			Execution: execution}})
 	if err != nil {
 		t.Fatal(err)

@@ -354,7 +354,7 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 
 // betterCommand returns the command of a job without the options that cause excess files, and with the number of files
 // that it writes. It returns "" for a bucketed table and for {input}, which need these options, and for a job that
-// has none of them, but runs on older executors.
+// has none of them.
 func betterCommand(s model.JobSpec, files int64) string {
 	if s.SparkTable != "" || s.FileName.HasInput() || (s.N == 0 && !s.NoShuffle) {
 		return ""

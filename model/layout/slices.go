@@ -60,8 +60,8 @@ func SlicedRows(c *model.JobConf, rows, runRows, columnBytes int64) int64 {
 // SliceBytes returns the least size of a slice whose size is estimated.
 func SliceBytes(target int64) int64 { return max(estimatedSliceFiles*target, minReduceTaskBytes) }
 
-// AllowSlices sets model.JobConf.SlicesAll if the job may have a partition that needs it. Other jobs do not get the
-// feature, so that executors of all versions can run them.
+// AllowSlices sets model.JobConf.SlicesAll if the job may have a partition that needs it. Other jobs keep their shorter
+// file names, and sample no keys.
 func (j *Job) AllowSlices() {
 	confs := []*model.JobConf{&j.Conf}
 	if n := len(j.Stages); n > 0 {

@@ -16,8 +16,14 @@ func TestOnlyNamedZonesNeedTheSameRules(t *testing.T) {
 			{Reading: model.Reading{Where: where}},
 			{Spec: model.JobSpec{ReplaceWhere: where}},
 		} {
-			if got := slices.Contains(FeaturesOf(&c), model.FeatureTimeZones); got != want {
-				t.Errorf("%s in plan %d: got %t, want %t", zone, i, got, want)
+			inTable := []model.Stage{{Program: &model.Program{Tables: []model.WholeTable{{Conf: c}}}}}
+			for _, j := range []Job{{Conf: c}, {Change: &Change{Conf: c}}, {Stages: []model.Stage{{Conf: c}}},
+				{Stages: inTable}} {
+				j.SetVersion()
+				got := slices.Contains(j.Conf.Features, model.FeatureTimeZones)
+				if got != want || j.Conf.Version != model.CurrentVersion {
+					t.Errorf("%s in plan %d: got %t and version %d, want %t", zone, i, got, j.Conf.Version, want)
+				}
 			}
 		}
 	}

@@ -31,6 +31,7 @@ type Register struct {
 	DuckDB   string
 	Commands bool
 	Stages   bool            // it runs tasks of jobs with programs at all; false in earlier versions
+	Version  int             // its model.CurrentVersion; 0 in releases up to 0.8.0
 	Features []model.Feature // the features of plans that it knows; empty in earlier versions
 	Leaving  bool            // the executor sent Leaving on a session that broke
 	Held     []HeldOutput

@@ -2,8 +2,8 @@ package message
 
 import "github.com/sluice-engine/sluice/model"
 
-// Inspect starts an inspection; the answer is Inspected. It is sent only to executors that announce
-// model.FeatureInspections. An inspection ends with its session, and with ForgetJob.
+// Inspect starts an inspection; the answer is Inspected. It is sent only to executors that are at least as new as the
+// coordinator. An inspection ends with its session, and with ForgetJob.
 type Inspect struct {
 	ID         uint64
 	Job        model.JobID

@@ -16,7 +16,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/model/layout"
 )
 
 const (
@@ -84,10 +83,7 @@ func TestFilesOfTablesStateTheirCalendar(t *testing.T) {
 		w.putDay("mixed/b.parquet", julianFirstDay, map[string]string{sparkVersion: "3.5.1",
 			"org.apache.spark.legacyDateTime": ""})
 		for _, input := range []string{"two", "plain", "mixed"} {
-			j := w.run(w.job(w.of(input, model.ModeAppend), func(s *model.JobSpec) { s.N = 1 }))
-			if needs := slices.Contains(layout.Features(j), model.FeatureTableCalendar); needs != (input != "plain") {
-				w.Errorf("the job for %s needs %q", input, layout.Features(j))
-			}
+			w.run(w.job(w.of(input, model.ModeAppend), func(s *model.JobSpec) { s.N = 1 }))
 		}
 		w.wantMarks(map[string]int{"": 1, "3.1.0": 1, "3.5.1": 1})
 		w.run(model.JobSpec{Input: []string{w.out}, Out: w.out, Catalog: w.uri, Mode: model.ModeCompact,

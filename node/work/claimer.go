@@ -47,9 +47,6 @@ func (c *claimer) Settle(ctx context.Context, out string) error {
 
 // Claim implements plan.Claimer.
 func (c *claimer) Claim(ctx context.Context, p *plan.Plan, o publish.Order) (publish.Prepared, error) {
-	if err := c.checkVersions(&p.Tasks); err != nil {
-		return publish.Prepared{}, err
-	}
 	o.Job = c.job.Job
 	held, prepared, err := c.filesAt(o.Out).prepare(ctx, p.Tasks.Conf.UUID, o)
 	if held != nil {
@@ -57,11 +54,6 @@ func (c *claimer) Claim(ctx context.Context, p *plan.Plan, o publish.Order) (pub
 		c.keep(o.Job, held)
 	}
 	return prepared, err
-}
-
-// checkVersions refuses a plan that some coordinator could not continue. Any of them can become the leader.
-func (c *claimer) checkVersions(j *layout.Job) error {
-	return c.AllRead(core.PlanVersion(layout.Features(j), len(j.Stages) > 0))
 }
 
 // Begin implements plan.Claimer.
@@ -101,9 +93,6 @@ func (c *claimer) Abandon() error {
 // beginInTable writes the record of a job, which excludes no other writer, and returns the next version of its read
 // list.
 func (c *claimer) beginInTable(ctx context.Context, p *plan.Plan, j *layout.Job) (list *readlist.File, err error) {
-	if err := c.checkVersions(j); err != nil {
-		return nil, err
-	}
 	t, err := c.openTable(ctx, p)
 	if err != nil {
 		return nil, err
@@ -183,10 +172,7 @@ func (w *Work) establish(ctx context.Context, t *locate.Opened, p *plan.Plan,
 	}
 	j.Conf.ToTable.Encryption = snapshot.Encryption // the last stage of a query shares the value
 	j.Conf.ToTable.Hashed = snapshot.Hashed
-	if len(snapshot.Encryption) > 0 {
-		err = w.AllRead(model.FeatureEncryption.Version())
-	}
-	return snapshot, err
+	return snapshot, nil
 }
 
 // writeMasks moves the bitmaps of a plan to its staging directory, where tasks read them. The output must be claimed.

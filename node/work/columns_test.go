@@ -192,8 +192,8 @@ func TestOnlyWidenWithATypeMakesAColumnText(t *testing.T) {
 		w.wantNote(j, "printed in Sluice's form")
 		w.wantRows(`{"id":1,"ok":"true","ts":"2024-05-01T10:00:00Z","x":"1e+21","zip":"10115"}`,
 			`{"id":2,"ok":null,"ts":null,"x":null,"zip":"W1"}`)
-		if s := w.status(); s.Totals.Rows != 2 || !slices.Contains(j.Conf.Features, model.FeatureAsText) {
-			w.Errorf("the status counts %d rows and the plan needs %q, want 2 and as_text", s.Totals.Rows, j.Conf.Features)
+		if s := w.status(); s.Totals.Rows != 2 {
+			w.Errorf("the status counts %d rows, want 2", s.Totals.Rows)
 		}
 	})
 }
@@ -269,7 +269,7 @@ func TestADeclaredTypeWithoutValuesStays(t *testing.T) {
 	w := newWorld(t, false)
 	w.deliver("1.csv", "id,zip,price\n1,,\n", noShuffle, types("zip=string", "price=decimal(6,2)"))
 	j := w.deliver("2.csv", "id,zip,price\n2,10115,2.5\n", noShuffle)
-	if slices.Contains(j.Conf.Features, model.FeatureRewrites) {
+	if j.Conf.Rewrites {
 		t.Error("the job writes files again, want none")
 	}
 	w.wantRows(`{"id":1,"price":null,"zip":null}`, `{"id":2,"price":"2.5","zip":"10115"}`)

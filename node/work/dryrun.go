@@ -33,7 +33,7 @@ func (d DryRun) prepare(ctx context.Context, s plan.Site, spec model.JobSpec,
 		s.Memory, s.Execution = 0, model.ExecutionStaged
 	}
 	return plan.Prepare(ctx, spec, plan.Request{Site: s, ID: "plan", UUID: uuid.Nil.String(), Slots: d.Slots,
-		OwnSlices: true, AnyOutput: d.AnyOutput, Compaction: c,
+		AnyOutput: d.AnyOutput, Compaction: c,
 		Search: func(fsys vfs.FS) (losers.Options, func() error) { return dryRunSearch(fsys, d.Memory, d.TempDirs...) }})
 }
 

@@ -103,7 +103,7 @@ func TestKeysStayAsLongAsTheRows(t *testing.T) {
 				wider := layout(w.keyed("wider"))
 				w.put("landing/wider.json", `{"id":5,"type":"t1","ts":"2024-05-01T10:00:00.000000001Z"}`+"\n")
 				wider.Widen = true
-				if j := w.run(wider); !slices.Contains(j.Conf.Features, model.FeatureRewrites) {
+				if j := w.run(wider); !j.Conf.Rewrites {
 					w.Fatal("the append with --widen writes no file again")
 				}
 				w.addsNothing(wider)
@@ -219,22 +219,4 @@ func TestTwoWritersWithOneKey(t *testing.T) {
 	}
 	p.run(w.submit(spec))
 	w.wantIDs(1, 2)
-}
-
-func TestNoKeyIsStoredNextToAnOlderCoordinator(t *testing.T) {
-	w := newWorld(t, false)
-	p := w.start(-1)
-	j := w.submit(w.keyed("a", 1))
-	p.NoneOlder = func(version int) error {
-		if version > model.VersionFeatures {
-			return errors.New("older")
-		}
-		return nil
-	}
-	p.run(j)
-	if j.err != nil || !strings.Contains(strings.Join(j.plan.Notes.Lines(), " "), "the key is not stored") {
-		t.Fatalf("the job ends with %v and the plan %+v, want success with a note", j.err, j.plan)
-	}
-	w.wantIDs(1)
-	w.wantKeys(0)
 }

@@ -374,7 +374,6 @@ func (p *proc) advance(j *job) {
 		j.ended = err != nil || planned.Nothing != ""
 		if err == nil {
 			planned.Conf.SetSpec(j.Spec)
-			planned.Conf.Features = layout.Features(&planned)
 			j.plan = &planned
 		}
 	} else {

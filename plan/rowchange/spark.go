@@ -17,14 +17,7 @@ func (p *planner) compareAsSpark(where *filter.Expr, columns *schema.Schema, fou
 	if err != nil {
 		return err
 	}
-	if model.HasFixedTime(p.job.Where) {
-		found.conf.Features = append(found.conf.Features, model.FeatureNow)
-	}
-	if len(bound.TextDates()) > 0 {
-		found.conf.Features = append(found.conf.Features, model.FeatureTextDates)
-	}
 	if bound.ComparesTextNumbers() {
-		found.conf.Features = append(found.conf.Features, model.FeatureTextCasts)
 		p.note(model.CodeColumnType.Note("where: text is compared with a number, so a text that is no number " +
 			"counts as null, as in Spark; write the number in quotes to compare texts"))
 	}

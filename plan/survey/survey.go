@@ -137,8 +137,6 @@ type Compacted struct {
 	Partitions, Files, Later int64
 	// Orders has the direction of each sort column of plain files; nil if all ascend.
 	Orders []model.SortOrder
-	// Repairs states that a file is rewritten because Spark misreads it.
-	Repairs bool
 	// Tidies states that it only removes the file without rows from plain files that have rows again.
 	Tidies bool
 }

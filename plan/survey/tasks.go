@@ -17,14 +17,8 @@ func (s *Survey) Conf(execution model.Execution) (model.JobConf, error) {
 	if s.Compacted.Orders != nil {
 		conf.SortOrders = s.Compacted.Orders
 	}
-	if s.Compacted.Repairs { // released executors would copy the faulty pages
-		conf.Features = append(conf.Features, model.FeaturePageOrder)
-	}
 	if err == nil && s.Table != nil {
 		err = s.Table.configure(&conf)
-		if s.Schema.Input.Metadata.NeedsMark() { // released executors omit it
-			conf.Features = append(conf.Features, model.FeatureTableCalendar)
-		}
 	}
 	return conf, err
 }
@@ -43,9 +37,9 @@ func (s *Survey) Tasks(id model.JobID, uuid string, slots int, execution model.E
 }
 
 // ChooseLevels returns a result of Tasks with a shuffle in two levels, if its column chunks would otherwise be small.
-func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job, canSlice bool) (_ layout.Job, err error) {
+func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
 	var values int64
-	j.Conf.Partitioning, values, err = s.Partitioning.Levels(ctx, s.Rows(), &j, canSlice)
+	j.Conf.Partitioning, values, err = s.Partitioning.Levels(ctx, s.Rows(), &j)
 	j.Demand = tasks.DemandWithValues(j.Demand, values, s.Schema.Columns.NumColumns())
 	return j, err
 }

@@ -32,8 +32,7 @@ func (m *maker) describeArrow(conf *model.JobConf, out *schema.Schema) (err erro
 		}
 	}
 	switch {
-	case columns != nil:
-		conf.Features = append(conf.Features, model.FeaturePeriods)
+	case columns != nil: // periods are written as text
 	case m.schema.Input.Records != nil && m.schema.Input.Records.Arrow != nil:
 		columns = m.schema.Input.Records.Arrow
 	case conf.Format == model.FormatArrow:

@@ -54,12 +54,12 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 	execution model.Execution) (conf model.JobConf, err error) {
 	m := &maker{job: job, schema: sc, partitioning: p}
 	conf = model.JobConf{
-		Out: job.Out, Execution: execution,
+		Version: model.CurrentVersion, Out: job.Out, Execution: execution,
 		Reading: model.Reading{
 			Where: job.Where, Hidden: sc.Hidden, Derived: sc.Derived, Renames: job.Renames(),
 			DropsRows: job.Where != "" && job.Replaces == compiled.ReplaceAll && sc.Input.Table == nil &&
 				listing.ReplacesInput(job),
-			SkipBad: job.OnBadFile == model.BadFileSkip && !job.InPlace(),
+			SkipBad: job.OnBadFile == model.BadFileSkip && !job.InPlace(), Rewrites: sc.Input.Rewrites(),
 		},
 		Writing: model.Writing{
 			Codec: m.codec(), SortBy: job.SortColumns(), SortOrders: job.SortOrders(job.SortColumns()),
@@ -69,6 +69,7 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 		},
 	}
 	conf.SetSpec(*job.Spec())
+	conf.OrderedMins = conf.SortOrders != nil
 	if p.Rule.Joins() {
 		conf.Execution = model.ExecutionStaged // small partitions are joined by the sizes that map outputs report
 	}
@@ -87,9 +88,6 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 		return conf, err
 	}
 	if conf.Partitioning, err = p.ForExecution(job, sc, execution); err != nil {
-		return conf, err
-	}
-	if conf.Features, err = m.features(); err != nil {
 		return conf, err
 	}
 	if err := errors.Join(m.readAs(&conf, reading), m.writeAs(&conf)); err != nil {

@@ -36,7 +36,7 @@ func NewFilter(conf *model.JobConf, leaves *schema.Schema) (*Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(conf.Features, model.FeatureTextNumbers) {
+	if !conf.Means(model.FeatureTextNumbers) {
 		e.QuoteNumbers()
 	}
 	bound, err := e.Bind(leaves)

@@ -124,7 +124,11 @@ func newMatcher(fsys vfs.FS, conf *model.JobConf, memoryBytes int64) (*matcher, 
 	}
 	m := &matcher{fs: fsys, conf: new(*conf), memoryBytes: memoryBytes}
 	m.conf.Where = ""
-	m.where, err = bind(conf.Where, sc, conf.Features...)
+	m.where, err = bind(conf.Where, sc, func(e *filter.Expr) {
+		if conf.Means(model.FeatureTextCasts) {
+			e.CastTexts()
+		}
+	})
 	return m, err
 }
 

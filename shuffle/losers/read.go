@@ -43,14 +43,14 @@ type reader struct {
 	readers []input.LeafReader
 }
 
-// bind returns the filter of a condition, with the meaning that some features give it.
-func bind(where string, sc *schema.Schema, features ...model.Feature) (*filter.Filter, error) {
+// bind returns the filter of a condition, after some changes to its meaning.
+func bind(where string, sc *schema.Schema, changes ...func(*filter.Expr)) (*filter.Filter, error) {
 	e, err := filter.Parse(where)
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(features, model.FeatureTextCasts) {
-		e.CastTexts()
+	for _, change := range changes {
+		change(e)
 	}
 	return e.Bind(sc)
 }

@@ -128,7 +128,7 @@ func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err
 			return nil, err
 		}
 		s.fetched = slices.Concat(s.leaves, where.Leaves())
-		// The features of a job can be determined after the search, and its tasks then have this one if it matters.
+		// Releases up to 0.8.0 determine the features after the search. Their tasks then have this one if it matters.
 		s.conf.Features = append(slices.Clip(conf.Features), model.FeatureTextNumbers)
 	}
 	if p.Condition != "" {

@@ -124,8 +124,6 @@ type Result struct {
 	Ordered []string
 	// Wider are the columns of Arrow files whose numbers differ in width, as values of the option type.
 	Wider []string
-	// Features are those that executors need for these files.
-	Features []model.Feature
 	// Patterns describes how the values fit the patterns of dates and timestamps.
 	Patterns PatternUse
 	// Found describes the dialects in words.

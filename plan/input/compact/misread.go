@@ -53,9 +53,9 @@ func (t *tableSelection) findLateCodes(ctx context.Context, fsys vfs.FS) error {
 	})
 }
 
-// repairsOf reports whether a job rewrites a file with late codes, and returns its notes. late has an element for each
-// file, and later counts the files that are left to the next job.
-func repairsOf(parts []layout.Compaction, late []bool, later int64) (repairs bool, notes model.Notes) {
+// repairNotes returns the notes of a job on files with late codes. late has an element for each file, and later counts
+// the files that are left to the next job.
+func repairNotes(parts []layout.Compaction, late []bool, later int64) (notes model.Notes) {
 	chosen := lists.Count(chosenOf(parts), func(i int) bool { return late[i] })
 	if chosen > 0 {
 		notes = append(notes, model.CodeSparkMisreads.Notef(
@@ -66,7 +66,7 @@ func repairsOf(parts []layout.Compaction, late []bool, later int64) (repairs boo
 		notes = append(notes, model.CodeSparkMisreads.Warningf("Spark still misreads %s that this job leaves unchanged; "+
 			"--dry-run shows the reason for each partition", units.Counted(left, "file")))
 	}
-	return chosen > 0, notes
+	return notes
 }
 
 // suspectNotes returns a note if a compaction without --unify replaces suspects, which a status cannot find afterwards.

@@ -32,8 +32,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	}
 	chosen, known, compacted := s.chosen()
 	late := lists.Of(s.files, func(f file) bool { return f.layout.LateCodes })
-	repairs, ofRepairs := repairsOf(s.Partitions, late, compacted.Later)
-	compacted.Repairs, notes = repairs, slices.Concat(ofRepairs, notes, laterNotes(s.Partitions))
+	notes = slices.Concat(repairNotes(s.Partitions, late, compacted.Later), notes, laterNotes(s.Partitions))
 	if len(s.order) > 0 {
 		job.SortWithin, compacted.Orders = s.order.sortBy()
 	}

@@ -153,9 +153,8 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 	r := survey.Request{FS: fsys, Job: t.job, Output: survey.Output{Table: t.output}, Known: map[string]*parquet.File{}}
 	r.Notes, r.Skipped = t.leftOut()
 	r.Job.Unify = false // it has selected files; the table determines their columns
-	repairs, ofRepairs := repairsOf(parts, lists.Of(t.files, func(f tableFile) bool { return f.lateCodes }),
-		t.output.Later)
-	r.Compacted.Repairs, r.Notes = repairs, slices.Concat(ofRepairs, r.Notes, laterNotes(parts))
+	late := lists.Of(t.files, func(f tableFile) bool { return f.lateCodes })
+	r.Notes = slices.Concat(repairNotes(parts, late, t.output.Later), r.Notes, laterNotes(parts))
 	var chosen listing.Listing
 	t.output.Partitions = map[string]table.Partition{}
 	for _, p := range parts {

@@ -56,7 +56,6 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 		}
 		in.KindOf[i] = in.addAvro(h, i)
 		in.count(&in.Files[i])
-		in.Remarks.IgnoredTypes = in.Remarks.IgnoredTypes || len(h.declared.Ignored) > 0
 		if len(in.Files[i].RowGroups) == 0 {
 			continue
 		}

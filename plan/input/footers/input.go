@@ -107,8 +107,6 @@ type Remarks struct {
 	LargeFiles []string
 	// Overlaps are the columns whose values differ from the names of directories.
 	Overlaps []Overlap
-	// IgnoredTypes states that an Avro file has an invalid logical type.
-	IgnoredTypes bool
 }
 
 // newInput returns an input with room for a number of files.

@@ -110,7 +110,6 @@ func (b *builder) add(s model.Stage) int {
 	if from := b.split; from != nil { // the task reads the split with these, and its result without them
 		s.Conf.Reading = from.Reading
 		s.Conf.Text = from.Text
-		s.Conf.Features = slices.Concat(s.Conf.Features, from.Features)
 		b.split = nil
 	}
 	b.out.Stages = append(b.out.Stages, s)

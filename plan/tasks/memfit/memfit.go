@@ -98,7 +98,7 @@ func Partitions(sc *schemas.Schema, r partitioning.Result, memory int64,
 		p.N = min(p.N, max(int(fitting), model.DefaultInitialPartitionNum))
 	}
 	n := min(int64(p.N), sc.Input.Rows)
-	if execution == model.ExecutionFused || (r.Bands && !p.Joins()) || !p.Numbered() || n <= fitting {
+	if execution == model.ExecutionFused || (r.OneShuffle && !p.Joins()) || !p.Numbered() || n <= fitting {
 		return r, nil
 	}
 	need := memory / fitting * n

@@ -12,14 +12,13 @@ import (
 )
 
 // Levels returns the partitioning of a job whose splits are known: with a shuffle in two levels if its pieces would be
-// small. canSlice reports that the cluster knows model.FeatureOwnSlices. The choice depends on the input and the
-// splits, and on the memory of attempts only if they spill. values is the estimated number of partitions with pages in
-// a map task; 0 if no sample was needed.
-func (r *Result) Levels(ctx context.Context, rows *sample.Reader, j *layout.Job,
-	canSlice bool) (_ model.Partitioning, values int64, err error) {
+// small. The choice depends on the input and the splits, and on the memory of attempts only if they spill. values is
+// the estimated number of partitions with pages in a map task; 0 if no sample was needed.
+func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
+	j *layout.Job) (_ model.Partitioning, values int64, err error) {
 	p := j.Conf.Partitioning
 	byValue := p.Kind == model.PartitionValue
-	mayShare := byValue || (r.Bands && p.NumBuckets() > 1 && !p.RowGroups && !p.Rebalance)
+	mayShare := byValue || (r.OneShuffle && p.NumBuckets() > 1 && !p.RowGroups && !p.Rebalance)
 	fitting := r.fitting(rows.Schema)
 	userDecides := len(p.PartitionBy) > 0 && !rows.Job.PlansSharing() && int64(p.N) <= fitting
 	if !isShuffle(rows, j) || p.InPlace() || !mayShare || userDecides {
@@ -41,13 +40,13 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader, j *layout.Job,
 	}
 	s.Values, s.Bytes = values, int64(float64(bytes)*selected)
 	if byValue && s.Buckets() > 0 {
-		p, err = v.withSharedValues(ctx, &j.Conf, s, bytes, canSlice)
+		p, err = v.withSharedValues(ctx, &j.Conf, s, bytes)
 		return p, values, err
 	}
 	if len(p.PartitionBy) == 0 && int64(p.NumBuckets()) > fitting && p.Kind != model.PartitionRange {
 		s.Values = int64(p.NumBuckets()) // the memory must suffice, whatever the sample has missed
 	}
-	if n := s.Bands(fitting, r.Slots); r.Bands && n > 0 && (byValue || n <= p.NumBuckets()) {
+	if n := s.Bands(fitting, r.Slots); r.OneShuffle && n > 0 && (byValue || n <= p.NumBuckets()) {
 		p, err = v.withBands(ctx, s, bytes, n)
 	}
 	switch {
@@ -82,8 +81,8 @@ func joinsMany(p model.Partitioning, s layout.Sharing) bool {
 
 // withSharedValues returns the partitioning in which small values are separated in memory. bytes is the size of all
 // rows before the filter.
-func (v *valueSampler) withSharedValues(ctx context.Context, conf *model.JobConf, s layout.Sharing, bytes int64,
-	canSlice bool) (p model.Partitioning, err error) {
+func (v *valueSampler) withSharedValues(ctx context.Context, conf *model.JobConf, s layout.Sharing,
+	bytes int64) (p model.Partitioning, err error) {
 	p = v.rule
 	var sizes map[string]int64
 	if s.MayHaveLargeValues() {
@@ -92,11 +91,7 @@ func (v *valueSampler) withSharedValues(ctx context.Context, conf *model.JobConf
 		}
 	}
 	own, sliced := s.Own(sizes)
-	sliced = sliced && conf.Slices()
-	if sliced && !canSlice {
-		return p, nil
-	}
-	p.TwoLevels, p.OwnSlices = true, sliced
+	p.TwoLevels, p.OwnSlices = true, sliced && conf.Slices()
 	p.Own = own
 	p.Buckets, p.MaxValues = s.Buckets(), 1
 	return p, nil

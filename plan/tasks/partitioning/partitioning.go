@@ -30,11 +30,10 @@ type Result struct {
 	FirstRows [][]int64
 	// AttemptMemory is the memory of an attempt, to which package memfit has adapted Rule; 0 if it is not known.
 	AttemptMemory int64
-	// SortedParts permits a staged job to have model.FeatureSortedParts. Without it, map tasks sort and reduce tasks
-	// merge, which all versions can do.
-	SortedParts bool
-	// Bands permits a staged job to have model.FeatureBands, and Slots is the number of tasks that can run at a time.
-	Bands bool
+	// OneShuffle states that the job is staged and has no queries. Only such a job can have bands, or reduce tasks that
+	// sort the parts of a range in memory.
+	OneShuffle bool
+	// Slots is the number of tasks that can run at a time.
 	Slots int
 	// Notes are lines for the user.
 	Notes model.Notes

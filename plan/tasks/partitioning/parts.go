@@ -34,7 +34,7 @@ func (r *Result) parts(job *compiled.Job, sc *schemas.Schema, p *model.Partition
 	}
 	expanded := int64(0)
 	if r.AttemptMemory > 0 {
-		if !r.Bands {
+		if !r.OneShuffle {
 			maxParts = min(maxParts, r.fitting(sc))
 		}
 		limit := max(resources.Part.Of(r.AttemptMemory), leastPartBytes)
@@ -65,7 +65,7 @@ func (r *Result) ForExecution(job *compiled.Job, sc *schemas.Schema,
 	switch {
 	case p.Parts == 0:
 		return p, nil
-	case p.Kind == model.PartitionRange && execution != model.ExecutionFused && !r.SortedParts:
+	case p.Kind == model.PartitionRange && execution != model.ExecutionFused && !r.OneShuffle:
 		return p.WithParts(0), nil
 	}
 	parts, err := r.parts(job, sc, &p, r.RowGroupBytes(job, sc))

@@ -688,6 +688,12 @@ type JobConf struct {
 	NewOutput bool `protobuf:"varint,432,opt,name=new_output,json=newOutput" json:"new_output,omitempty"`
 	// The partition that gets the file of an output without rows.
 	EmptyDir string `protobuf:"bytes,2740,opt,name=empty_dir,json=emptyDir" json:"empty_dir,omitempty"`
+	// The version of the planner. Only executors that are at least as new get the tasks. 0 in releases up to 0.8.0.
+	Version int64 `protobuf:"varint,21,opt,name=version" json:"version,omitempty"`
+	// Whether the sort_min of a chunk is a key in the order of sort_orders.
+	OrderedMins bool `protobuf:"varint,22,opt,name=ordered_mins,json=orderedMins" json:"ordered_mins,omitempty"`
+	// Whether the job writes files of the dataset again.
+	Rewrites bool `protobuf:"varint,23,opt,name=rewrites" json:"rewrites,omitempty"`
 	// The features that the tasks need from an executor, values of model.Feature.
 	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
 	// Set if the input files are those of a table.
@@ -1073,6 +1079,27 @@ func (x *JobConf) GetEmptyDir() string {
 		return x.EmptyDir
 	}
 	return ""
+}
+
+func (x *JobConf) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *JobConf) GetOrderedMins() bool {
+	if x != nil {
+		return x.OrderedMins
+	}
+	return false
+}
+
+func (x *JobConf) GetRewrites() bool {
+	if x != nil {
+		return x.Rewrites
+	}
+	return false
 }
 
 func (x *JobConf) GetFeatures() []string {
@@ -1553,7 +1580,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xc2\x10\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\x9b\x11\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1610,7 +1637,10 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x04spec\x18\xc8\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x1e\n" +
 	"\n" +
 	"new_output\x18\xb0\x03 \x01(\bR\tnewOutput\x12\x1c\n" +
-	"\tempty_dir\x18\xb4\x15 \x01(\tR\bemptyDir\x12\x1b\n" +
+	"\tempty_dir\x18\xb4\x15 \x01(\tR\bemptyDir\x12\x18\n" +
+	"\aversion\x18\x15 \x01(\x03R\aversion\x12!\n" +
+	"\fordered_mins\x18\x16 \x01(\bR\vorderedMins\x12\x1a\n" +
+	"\brewrites\x18\x17 \x01(\bR\brewrites\x12\x1b\n" +
 	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x12=\n" +
 	"\n" +
 	"from_table\x18\xd8\x04 \x01(\v2\x1d.sluice.model.v1.TableReadingR\tfromTable\x129\n" +

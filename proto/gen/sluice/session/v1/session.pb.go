@@ -401,8 +401,10 @@ type Register struct {
 	Commands bool `protobuf:"varint,411,opt,name=commands" json:"commands,omitempty"`
 	// Whether it runs tasks of jobs with programs, also those without one. Earlier versions do not.
 	Stages bool `protobuf:"varint,412,opt,name=stages" json:"stages,omitempty"`
-	// The features of plans that it knows, values of model.Feature. Executors of the version that introduced the field stages know
-	// those in model.EarlyFeatures, and earlier ones none.
+	// The newest version of plans that it runs; 0 in releases up to 0.8.0.
+	Version int64 `protobuf:"varint,15,opt,name=version" json:"version,omitempty"`
+	// The features of plans that it knows, values of model.Feature. Executors of the version that introduced the field
+	// stages know those of that version, and earlier ones none.
 	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
 	// Its secret paths and temporary directories, which can be on a shared file system. Earlier versions send none.
 	Protected *v1.Access `protobuf:"bytes,470,opt,name=protected" json:"protected,omitempty"`
@@ -579,6 +581,13 @@ func (x *Register) GetStages() bool {
 		return x.Stages
 	}
 	return false
+}
+
+func (x *Register) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
 }
 
 func (x *Register) GetFeatures() []string {
@@ -2417,7 +2426,7 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailed\x12<\n" +
 	"\tinspected\x18\x14 \x01(\v2\x1c.sluice.session.v1.InspectedH\x00R\tinspectedB\t\n" +
-	"\amessage\"\x8a\x06\n" +
+	"\amessage\"\xa4\x06\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
@@ -2439,7 +2448,8 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\x04node\x18\r \x01(\tR\x04node\x12\x17\n" +
 	"\x06duckdb\x18\x9a\x03 \x01(\tR\x06duckdb\x12\x1b\n" +
 	"\bcommands\x18\x9b\x03 \x01(\bR\bcommands\x12\x17\n" +
-	"\x06stages\x18\x9c\x03 \x01(\bR\x06stages\x12\x1b\n" +
+	"\x06stages\x18\x9c\x03 \x01(\bR\x06stages\x12\x18\n" +
+	"\aversion\x18\x0f \x01(\x03R\aversion\x12\x1b\n" +
 	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x126\n" +
 	"\tprotected\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\tprotected\x12\x19\n" +
 	"\afollows\x18\xe0\x03 \x01(\bR\afollows\x12\x1f\n" +
