@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,6 +21,8 @@ type cluster struct {
 	address     string
 	coordinator *process
 	executors   []*executor
+	// release is the program of the coordinator until upgradeDuring replaces it; "" for this version.
+	release string
 }
 
 type executor struct {
@@ -39,7 +42,13 @@ const (
 // startCluster returns after every executor has registered.
 func startCluster(t *testing.T, executors int) *cluster {
 	t.Helper()
-	c := &cluster{t: t, dir: t.TempDir(), address: loopback.Address(t)}
+	return startClusterOf(t, "", executors)
+}
+
+// startClusterOf is startCluster with the coordinator of a release.
+func startClusterOf(t *testing.T, release string, executors int) *cluster {
+	t.Helper()
+	c := &cluster{t: t, dir: t.TempDir(), address: loopback.Address(t), release: release}
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.printLogs()
@@ -54,10 +63,10 @@ func startCluster(t *testing.T, executors int) *cluster {
 }
 
 // startCoordinator starts the coordinator, or starts it again with the same address and data.
-func (c *cluster) startCoordinator() {
+func (c *cluster) startCoordinator(flags ...string) {
 	c.t.Helper()
-	c.coordinator = start(c.t, clusterLife, "coordinator", "--listen", c.address, "--data-dir",
-		filepath.Join(c.dir, "coordinator"))
+	args := []string{"coordinator", "--listen", c.address, "--data-dir", filepath.Join(c.dir, "coordinator")}
+	c.coordinator = startProgram(c.t, cmp.Or(c.release, program), clusterLife, append(args, flags...)...)
 	waitFor(c.t, "a healthy coordinator", startDeadline, func() (bool, string) {
 		if !c.coordinator.running() {
 			c.t.Fatalf("the coordinator ended:\n%s", c.coordinator.wait())

@@ -185,11 +185,11 @@ func TestAClientRepeatsACompactionAndSubmitDoesNot(t *testing.T) {
 //sluice:part versions
 func TestReleasedExecutorsDoNotMergeTheBucketsOfTrino(t *testing.T) {
 	t.Parallel()
-	c := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
+	c := startVersions(t, program, released.Program(t, "..", released.Fourth))
 	dir := threeSchemas(t)
 	before := contents(t, dir)
-	r := sluice(t, "compact", dir, "--coordinator", c)
-	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !maps.Equal(before, contents(t, dir)) {
-		t.Errorf("want unchanged files, and a message that names the executors with an older version\n%s", r)
+	mustWait(t, "compact", dir, "--coordinator", c)
+	if !maps.Equal(before, contents(t, dir)) {
+		t.Error("the files have changed")
 	}
 }

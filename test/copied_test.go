@@ -92,17 +92,18 @@ func TestAClusterCopiesPages(t *testing.T) {
 	}
 }
 
-// TestCopiedPagesInClustersOfTwoVersions has executors of both versions, which read the map outputs of each other.
+// TestCopiedPagesInClustersOfTwoVersions has executors of both versions under a released coordinator, so that they read
+// the map outputs of each other.
 //
 //sluice:part versions
 func TestCopiedPagesInClustersOfTwoVersions(t *testing.T) {
 	t.Parallel()
 	old := released.Program(t, "..", released.Last)
-	c := startCluster(t, 1)
+	c := startClusterOf(t, old, 1)
 	c.addExecutorOf(old)
 	c.waitForExecutors(2)
 	compactOn(t, c.address)
-	compactOn(t, startVersions(t, program, old))
+	compactOn(t, startNextTo(t, old))
 	if share := compactOn(t, startVersions(t, old, program)); share < 0.2 {
 		t.Errorf("with a released coordinator, %.2f of the chunks were copied", share)
 	}

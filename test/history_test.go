@@ -230,8 +230,10 @@ func TestHistoryWithAReleasedExecutor(t *testing.T) {
 	t.Parallel()
 	old := released.Program(t, "..", released.First)
 	in, dir := skewed(t), t.TempDir()
-	address := startVersions(t, program, old, "--history", dir)
-	mustSluice(t, "repartition", in, "--partition-by", "type", "--out", newJob(t).out, "--coordinator", address)
+	c := startClusterOf(t, released.Program(t, "..", released.Eighth), 0) // the last one that plans for such an executor
+	c.addExecutorOf(old)
+	c.waitForExecutors(1)
+	c.upgradeDuring([]string{"repartition", in, "--partition-by", "type", "--out", newJob(t).out}, "--history", dir)
 	r := takeRecord(t, dir)
 	r.showsSkew(t, 2)
 	if r.Stages[0].WorkSeconds != nil || r.Stages[1].WorkSeconds != nil {

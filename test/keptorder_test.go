@@ -8,13 +8,14 @@ import (
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// TestAClusterKeepsOrderAndFilters compacts sorted files on a new executor, and on one of the last release.
+// TestAClusterKeepsOrderAndFilters compacts sorted files on a new executor, alone and next to a released one.
 func TestAClusterKeepsOrderAndFilters(t *testing.T) {
 	t.Parallel()
 	in := t.TempDir() + "/in.parquet"
 	writeParquet(t, in, "SELECT i AS id, md5(i::TEXT) AS code FROM range(8000) t(i)")
-	for _, executor := range []string{program, released.Program(t, "..", released.Last)} {
-		c, out := startVersions(t, program, executor), t.TempDir()+"/out"
+	old := released.Program(t, "..", released.Last)
+	for _, c := range []string{startVersions(t, program, program), startNextTo(t, old)} {
+		out := t.TempDir() + "/out"
 		mustSluice(t, "repartition", in, "--by", "code", "-n", "40", "--sort-within", "id", "--bloom-filter", "code",
 			"--out", out)
 		mustSluice(t, "compact", out, "--coordinator", c)

@@ -82,7 +82,7 @@ func findDuplicatesOnClusters(t *testing.T, commit string) {
 		compareRows(t, "the mart with the copy", filesOf(t, twice.out),
 			duckRows(t, "SELECT i, 'k' || i % 2 FROM (FROM range(8) UNION ALL FROM range(4, 8)) t(i) ORDER BY ALL"))
 	}
-	r := mustSluice(t, z.arrive().job("--coordinator", startVersions(t, program, old))...)
+	r := mustSluice(t, z.arrive().job("--coordinator", startNextTo(t, old))...)
 	if !strings.Contains(r.stdout, "duplicate     "+z.landing+"/renamed.csv") {
 		t.Errorf("the receipt does not name the duplicate\n%s", r)
 	}
@@ -122,7 +122,7 @@ func continueAfterGrownFiles(t *testing.T, commit string) {
 			t.Errorf("the released coordinator must refuse the option\n%s", r)
 		}
 	}
-	mustSluice(t, z.job(append([]string{"--coordinator", startVersions(t, program, old)}, revise...)...)...)
+	mustSluice(t, z.job(append([]string{"--coordinator", startNextTo(t, old)}, revise...)...)...)
 	z.hasRows(12)
 
 	z.write(z.landing+"/4.csv", 12, 4) // a new file with the path of the withdrawn entry

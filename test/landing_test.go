@@ -157,7 +157,7 @@ func TestLandingZone(t *testing.T) {
 }
 
 // TestLandingZoneOnClusters requires that a released coordinator does not run a job without its --new, and that a
-// released executor needs nothing for it.
+// released executor does not disturb a new coordinator.
 //
 //sluice:part versions
 func TestLandingZoneOnClusters(t *testing.T) {
@@ -183,7 +183,7 @@ func readNewFilesOnClusters(t *testing.T, commit string) {
 		other.hasRows(12)
 	}
 	z.hasRows(8)
-	cluster := startVersions(t, program, old)
+	cluster := startNextTo(t, old)
 	z.write(z.landing+"/0.csv", 100, 4) // set aside
 	for range 2 {
 		mustSluice(t, z.job("--coordinator", cluster)...)

@@ -49,7 +49,7 @@ func TestRowsChangeOnAClusterAndInABucket(t *testing.T) {
 	}
 }
 
-// TestReleasedProgramsChangeNoRows requires a refusal, because they would ignore the masks or the options.
+// TestReleasedProgramsChangeNoRows requires a refusal or a wait, because they would ignore the masks or the options.
 //
 //sluice:part versions
 func TestReleasedProgramsChangeNoRows(t *testing.T) {
@@ -57,17 +57,16 @@ func TestReleasedProgramsChangeNoRows(t *testing.T) {
 	old, dir := released.Program(t, "..", released.Fifth), t.TempDir()
 	writeParquet(t, dir+"/batch.parquet", keyedRows(0, 5, 2))
 	writeParquet(t, dir+"/mart/a.parquet", keyedRows(0, 10, 1)+" UNION ALL "+keyedRows(0, 1, 1))
-	for _, c := range []string{startVersions(t, program, old, "--executor-timeout", "3s"),
-		startVersions(t, old, program)} {
-		for _, job := range [][]string{
-			{"repartition", dir + "/batch.parquet", "--out", dir + "/mart", "--mode", "upsert", "--unique-by", "id"},
-			{"compact", dir + "/mart", "--unique-by", "id"},
-			{"delete", dir + "/mart", "--where", "shop = 1"},
-		} {
-			r := sluice(t, append(job, "--coordinator", c)...)
-			if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-				t.Errorf("want a message about the older version\n%s", r)
-			}
+	oldExecutor, oldCoordinator := startVersions(t, program, old), startVersions(t, old, program)
+	for _, job := range [][]string{
+		{"repartition", dir + "/batch.parquet", "--out", dir + "/mart", "--mode", "upsert", "--unique-by", "id"},
+		{"compact", dir + "/mart", "--unique-by", "id"},
+		{"delete", dir + "/mart", "--where", "shop = 1"},
+	} {
+		mustWait(t, append(job, "--coordinator", oldExecutor)...)
+		r := sluice(t, append(job, "--coordinator", oldCoordinator)...)
+		if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
+			t.Errorf("want a message about the older version\n%s", r)
 		}
 	}
 	if left, err := os.ReadDir(dir + "/mart"); err != nil || len(left) != 1 || left[0].Name() != "a.parquet" {

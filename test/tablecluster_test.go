@@ -185,6 +185,7 @@ func TestKeyOnAClusterIsThatOfTheTable(t *testing.T) {
 func TestReleasedProcessesRefuseTables(t *testing.T) {
 	t.Parallel()
 	rows := tableRows(t, 100, 103)
+	const waits = "" // in place of a reason
 	refuse := func(t *testing.T, cluster, reason string, tables ...testTable) {
 		for _, table := range tables {
 			old := table.live()
@@ -195,8 +196,10 @@ func TestReleasedProcessesRefuseTables(t *testing.T) {
 			} {
 				t.Run(job[0], func(t *testing.T) {
 					t.Parallel()
-					r := sluice(t, on(table, append(job, "--coordinator", cluster)...)...)
-					if r.code == 0 || !strings.Contains(r.stderr, reason) {
+					args := on(table, append(job, "--coordinator", cluster)...)
+					if reason == waits {
+						mustWait(t, args...)
+					} else if r := sluice(t, args...); r.code == 0 || !strings.Contains(r.stderr, reason) {
 						t.Errorf("want a failure with %q\n%s", reason, r)
 					}
 				})
@@ -220,14 +223,14 @@ func TestReleasedProcessesRefuseTables(t *testing.T) {
 	t.Run("executor", func(t *testing.T) {
 		t.Parallel()
 		table, delta := newIceberg(t), tableFormats["delta"](t)
-		c := startVersions(t, program, released.Program(t, "..", released.Third), "--executor-timeout", "3s",
+		c := startVersions(t, program, released.Program(t, "..", released.Third),
 			"--allow", table.catalog.URI, "--allow", "/")
-		refuse(t, c, "Iceberg and Delta tables", table, delta)
+		refuse(t, c, waits, table, delta)
 	})
 }
 
 // TestTablesInClustersOfTwoVersions appends to tables, compacts and reads them, with a released coordinator and a new
-// executor, and the reverse. A key counts in both versions, whichever has stored it.
+// executor, and next to a released executor. A key counts in both versions, whichever has stored it.
 //
 //sluice:part versions
 func TestTablesInClustersOfTwoVersions(t *testing.T) {
@@ -246,6 +249,9 @@ func TestTablesInClustersOfTwoVersions(t *testing.T) {
 				inBucket.url = "s3://lake/events"
 				c := startVersions(t, coordinator, executor, "--allow", iceberg.catalog.URI, "--allow", "/", "--allow",
 					"s3://lake")
+				if role == "executor" {
+					addVersion(t, c, program, 2)
+				}
 				for _, table := range []testTable{iceberg, tableFormats["delta"](t), inBucket} {
 					job := on(table, "repartition", rows, "--out", table.name(), "--mode", "append", "--key", "monday",
 						"--assume-safe-writers")

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,7 +29,11 @@ func (c *cluster) nextToABadExecutor(program, cause string, job ...string) {
 	id := fmt.Sprint("-bad", len(c.executors)) // among idle executors, the first id gets the first task
 	bad := c.addExecutorOf(program, "--id="+id)
 	c.waitForExecutors(3)
-	mustSluice(t, append(job, "--coordinator", c.address)...)
+	if c.release != "" { // released executors run only such plans
+		c.upgradeDuring(job)
+	} else {
+		mustSluice(t, append(job, "--coordinator", c.address)...)
+	}
 	r := mustSluice(t, "get", "executors", "--coordinator", c.address)
 	earlier := strings.Count(r.stdout, " is disconnected: ") // the bad executor of the last call, until it is lost
 	if strings.Count(r.stdout, "has reached an input or output") != 1+earlier ||
@@ -40,21 +45,25 @@ func (c *cluster) nextToABadExecutor(program, cause string, job ...string) {
 	c.waitForExecutors(2)
 }
 
-func withoutKeys(t *testing.T, program string) {
+// withoutKeys runs jobs on the executors of a release, or of this version for "".
+func withoutKeys(t *testing.T, release string) {
 	dir, _ := lake(t)
 	in := events(t, 6000, 6)
 	upload(t, in, filepath.Join(dir, "in"))
-	c := startCluster(t, 0)
-	for range 2 { // next to newer executors, one of an early release would get no task that writes Parquet
+	program := cmp.Or(release, program)
+	twoGood := func() *cluster {
+		c := startClusterOf(t, release, 0)
 		c.addExecutorOf(program)
+		c.addExecutorOf(program)
+		return c
 	}
 	bad := script(t, fmt.Sprintf(`AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= exec %q "$@"`, program))
 
 	out := newJob(t).out
-	c.nextToABadExecutor(bad, "no AWS credentials", "repartition", "s3://lake/in", "-n", "3", "--on-bad-file", "skip",
-		"--out", out)
+	twoGood().nextToABadExecutor(bad, "no AWS credentials", "repartition", "s3://lake/in", "-n", "3",
+		"--on-bad-file", "skip", "--out", out)
 	sameRows(t, in, out)
-	c.nextToABadExecutor(bad, "no AWS credentials", "repartition", in, "--no-shuffle", "--out", "s3://lake/out")
+	twoGood().nextToABadExecutor(bad, "no AWS credentials", "repartition", in, "--no-shuffle", "--out", "s3://lake/out")
 	sameRows(t, in, filepath.Join(dir, "out"))
 }
 
@@ -63,7 +72,7 @@ func withoutKeys(t *testing.T, program string) {
 //sluice:part chaos
 func TestOneExecutorWithoutKeys(t *testing.T) {
 	t.Parallel()
-	withoutKeys(t, program)
+	withoutKeys(t, "")
 }
 
 // TestOneReleasedExecutorWithoutKeys is the same for an executor that does not classify its failures.

@@ -37,21 +37,12 @@ func avroNumbers(t *testing.T) string {
 // TestAvroInAClusterOfTwoVersions requires that only new executors get the tasks of a job that reads Avro.
 func TestAvroInAClusterOfTwoVersions(t *testing.T) {
 	t.Parallel()
-	c := startVersions(t, program, released.Program(t, "..", released.Third), "--executor-timeout", "3s")
+	c := startVersions(t, program, released.Program(t, "..", released.Third))
 	out := filepath.Join(t.TempDir(), "out")
 	job := []string{"repartition", avroNumbers(t), "--by", "id", "-n", "3", "--split-size", "64KiB", "--out", out,
 		"--coordinator", c}
-	r := sluice(t, job...)
-	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !strings.Contains(r.stderr, "Avro") {
-		t.Fatalf("want a message that names Avro and the executors with an older version\n%s", r)
-	}
-
-	startProgram(t, program, clusterLife, "executor", "--coordinator", c, "--temp-dir", t.TempDir(), "--threads", "1",
-		"--memory-limit", "512MiB")
-	waitFor(t, "two executors", startDeadline, func() (bool, string) {
-		r := sluice(t, "get", "executors", "--coordinator", c, "-o", "json")
-		return strings.Count(r.stdout, `"alive"`) == 2, r.String()
-	})
+	mustWait(t, job...)
+	addVersion(t, c, program, 2)
 	mustSluice(t, job...)
 	compareRows(t, "the output", filesOf(t, out), duckRows(t, "SELECT * FROM range(50000)"))
 }
@@ -74,7 +65,7 @@ func TestAvroOnAReleasedCoordinator(t *testing.T) {
 	}
 }
 
-// TestAvroWithReleasesThatReadIt runs a job with a released coordinator and a new executor, and the reverse.
+// TestAvroWithReleasesThatReadIt runs a job with a released coordinator, and next to a released executor.
 //
 //sluice:part versions
 func TestAvroWithReleasesThatReadIt(t *testing.T) {
@@ -82,7 +73,7 @@ func TestAvroWithReleasesThatReadIt(t *testing.T) {
 	for _, commit := range released.Since(released.Fourth) {
 		t.Run(commit, func(t *testing.T) {
 			old, in := released.Program(t, "..", commit), avroNumbers(t)
-			for _, c := range []string{startVersions(t, old, program), startVersions(t, program, old)} {
+			for _, c := range []string{startVersions(t, old, program), startNextTo(t, old)} {
 				out := filepath.Join(t.TempDir(), "out")
 				mustSluice(t, "repartition", in, "--by", "id", "-n", "3", "--split-size", "64KiB", "--out", out,
 					"--coordinator", c)

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/test/released"
@@ -29,7 +28,7 @@ func TestFeaturesThatTheFourthReleaseLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	current := startVersions(t, program, program)
-	old := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
+	old := startVersions(t, program, released.Program(t, "..", released.Fourth))
 	const self = "OUT" // stands for the output
 	for name, jobs := range map[string][][]string{
 		"numbers as times": {{in + "/events", "--type", "id=timestamp:s", "--partition-by", "day(id)"}},
@@ -65,10 +64,7 @@ func TestFeaturesThatTheFourthReleaseLacks(t *testing.T) {
 			mustSluice(t, lastJob(dir+"/here")...)
 			mustSluice(t, lastJob(dir+"/cluster", "--coordinator", current)...)
 			compareRows(t, "the output of the cluster", filesOf(t, dir+"/cluster"), filesOf(t, dir+"/here"))
-			r := sluice(t, lastJob(dir+"/old", "--coordinator", old)...)
-			if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-				t.Errorf("want a message that names the executors with an older version\n%s", r)
-			}
+			mustWait(t, lastJob(dir+"/old", "--coordinator", old)...)
 		})
 	}
 }
@@ -90,8 +86,6 @@ func TestALargeQueryWritesATableOnlyOnNewExecutors(t *testing.T) {
 	if r := mustSluice(t, "query", "from t", "--input", "t="+dir+"/new"); r.stdout != "b,a\n2,1\n" {
 		t.Errorf("the table has other rows\n%s", r)
 	}
-	old := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
-	if r := sluice(t, query("/old", old)...); r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-		t.Errorf("want a message that names the executors with an older version\n%s", r)
-	}
+	old := startVersions(t, program, released.Program(t, "..", released.Fourth))
+	mustWait(t, query("/old", old)...)
 }

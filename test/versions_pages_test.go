@@ -14,11 +14,11 @@ import (
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// TestExecutorsThatWriteLateCodes runs a job on an executor of 0.5.0, first alone and then next to a new one.
+// TestExecutorsThatWriteLateCodes runs plans of 0.5.0 on its executor, and then new ones next to it.
 func TestExecutorsThatWriteLateCodes(t *testing.T) {
 	t.Parallel()
 	const warning, problem = "warning: Spark may read wrong values", "Spark reads wrong values from 1 file"
-	c := startVersions(t, program, released.Program(t, "..", released.Fifth), "--executor-timeout", "3s")
+	old := released.Program(t, "..", released.Fifth)
 	in, out := t.TempDir(), t.TempDir()
 	for name, content := range released.LateCodesInput() {
 		if err := os.WriteFile(filepath.Join(in, name), []byte(content), 0o644); err != nil {
@@ -32,29 +32,27 @@ func TestExecutorsThatWriteLateCodes(t *testing.T) {
 		}
 	}
 	job := func(name string, flags ...string) []string {
-		return slices.Concat([]string{"repartition", in, "--out", out + name, "--coordinator", c, "-o", "json"},
-			released.LateCodesFlags, flags)
+		return slices.Concat([]string{"repartition", in, "--out", out + name, "-o", "json"}, released.LateCodesFlags, flags)
 	}
-	says(warning, true, job("/old")...)
-	says(warning, true, job("/table", "--format", "delta")...)
-	says(warning, false, job("/text", "--format", "csv")...)
+	for name, flags := range map[string][]string{
+		"/old": nil, "/table": {"--format", "delta"}, "/text": {"--format", "csv"},
+	} {
+		if r := runReleasedPlan(t, old, job(name, flags...)); strings.Contains(r.stdout, warning) != (name != "/text") {
+			t.Errorf("want %q only for Parquet files\n%s", warning, r)
+		}
+	}
 	says(problem, true, "status", out+"/old")
 
+	c := startVersions(t, program, old)
 	repair := []string{"compact", out + "/old", "--unify", "--coordinator", c, "-o", "json"}
 	before := contents(t, out+"/old")
-	r := sluice(t, repair...)
-	if r.code == 0 || !strings.Contains(r.String(), "older version of sluice") ||
-		!maps.Equal(before, contents(t, out+"/old")) {
-		t.Fatalf("want unchanged files, and a message that names the executors with an older version\n%s", r)
+	mustWait(t, repair...)
+	if !maps.Equal(before, contents(t, out+"/old")) {
+		t.Fatal("the files have changed")
 	}
 
-	startProgram(t, program, clusterLife, "executor", "--coordinator", c, "--temp-dir", t.TempDir(), "--threads", "1",
-		"--memory-limit", "512MiB")
-	waitFor(t, "two executors", startDeadline, func() (bool, string) {
-		r := sluice(t, "get", "executors", "--coordinator", c, "-o", "json")
-		return strings.Count(r.stdout, `"alive"`) == 2, r.String()
-	})
-	says(warning, false, job("/mixed")...)
+	addVersion(t, c, program, 2)
+	says(warning, false, job("/mixed", "--coordinator", c)...)
 	says(warning, false, "repartition", in, "--no-shuffle", "--split-size", "1MiB", "--out", out+"/direct",
 		"--coordinator", c, "-o", "json")
 	compareRows(t, "the files of the old executor", duckRows(t, "SELECT file_name FROM parquet_file_metadata(['"+out+
@@ -71,7 +69,7 @@ func TestOneOfThreeReleasedExecutorsCannotWrite(t *testing.T) {
 	old := released.Program(t, "..", released.Fourth)
 	dir, _ := lake(t)
 	in := events(t, 6000, 6)
-	c := startCluster(t, 0)
+	c := startClusterOf(t, old, 0)
 	c.addExecutorOf(old)
 	c.addExecutorOf(old)
 	bad := script(t, fmt.Sprintf(`AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= exec %q "$@"`, old))

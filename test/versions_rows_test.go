@@ -56,10 +56,10 @@ func TestAReleaseDoesNotReadAHashedPartitionAgain(t *testing.T) {
 	}
 }
 
-// TestAFeedWithTheLastRelease requires that a released process neither stores a delete nor keeps the deleted row.
-func TestAFeedWithTheLastRelease(t *testing.T) {
+// TestAFeedWithTheSeventhRelease requires that a released process neither stores a delete nor keeps the deleted row.
+func TestAFeedWithTheSeventhRelease(t *testing.T) {
 	t.Parallel()
-	dir, old := t.TempDir(), released.Program(t, "..", released.All[len(released.All)-1])
+	dir, old := t.TempDir(), released.Program(t, "..", released.Seventh)
 	for name, text := range map[string]string{"load.csv": "id,Op\n1,I\n2,I\n", "feed.csv": "id,Op\n1,D\n3,I\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
 			t.Fatal(err)
@@ -72,22 +72,20 @@ func TestAFeedWithTheLastRelease(t *testing.T) {
 	if r.mustExit(t, 2); !strings.Contains(r.stderr, "does not know --delete-where") {
 		t.Errorf("want a message that names the option\n%s", r)
 	}
-	mustSluice(t, append(job, startVersions(t, program, old))...)
+	mustSluice(t, append(job, startNextTo(t, old))...)
 	compareRows(t, "the output", filesOf(t, dir+"/out"), duckRows(t, "FROM (VALUES (2, 'I'), (3, 'I'))"))
 }
 
-// TestTextDatesWithTheLastRelease requires a refusal, because its executors cannot compare text with the current date.
-func TestTextDatesWithTheLastRelease(t *testing.T) {
+// TestTextDatesWithTheSeventhRelease requires a wait, because its executors cannot compare text with the current date.
+func TestTextDatesWithTheSeventhRelease(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	writeParquet(t, dir+"/in/a.parquet", "SELECT age, (current_date - age)::VARCHAR AS dt FROM unnest([0, 1, 40, 41]) t(age)")
 	mustSluice(t, "repartition", dir+"/in", "--out", dir+"/table", "--format", "delta", "--partition-by", "dt")
 	job := []string{"repartition", dir + "/table", "--where", "dt < current_date - 30 OR age = 1", "--out", dir + "/out",
 		"--coordinator"}
-	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
-	if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "partitions of text") {
-		t.Fatalf("want a refusal that names the partitions\n%s", r)
-	}
+	c := startVersions(t, program, released.Program(t, "..", released.Seventh))
+	mustWait(t, append(job, c)...)
 	mustSluice(t, append(job, startVersions(t, program, program))...)
 	got := duckRows(t, "SELECT age FROM '"+dir+"/out/**/*.parquet' ORDER BY age")
 	compareRows(t, "the output", got, duckRows(t, "FROM (VALUES (1), (40), (41))"))

@@ -16,7 +16,7 @@ func TestExpressionsWithTheFifthRelease(t *testing.T) {
 	t.Parallel()
 	in, fifth := versionInputs(t)+"/events", released.Program(t, "..", released.Fifth)
 	current := startVersions(t, program, program)
-	oldExecutor := startVersions(t, program, fifth, "--executor-timeout", "3s")
+	oldExecutor := startVersions(t, program, fifth)
 	oldCoordinator := startVersions(t, fifth, program)
 	for _, flags := range [][]string{
 		{"--select", "*, kind as sort", "--partition-by", "sort"},
@@ -33,11 +33,8 @@ func TestExpressionsWithTheFifthRelease(t *testing.T) {
 			mustSluice(t, job("here")...)
 			mustSluice(t, job("cluster", "--coordinator", current)...)
 			compareRows(t, "the output of the cluster", filesOf(t, dir+"/cluster"), filesOf(t, dir+"/here"))
-			r := sluice(t, job("a", "--coordinator", oldExecutor)...)
-			if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-				t.Errorf("want a message that names the executors with an older version\n%s", r)
-			}
-			r = sluice(t, job("b", "--coordinator", oldCoordinator)...)
+			mustWait(t, job("a", "--coordinator", oldExecutor)...)
+			r := sluice(t, job("b", "--coordinator", oldCoordinator)...)
 			if r.code != 2 || !strings.Contains(r.stderr, "does not know") || !strings.Contains(r.stderr, flags[0]) {
 				t.Errorf("want exit code 2, and a message that names %s\n%s", flags[0], r)
 			}

@@ -3,43 +3,44 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// versionJob is a job that uses a part of a plan. newer states that executors of the first release cannot run it.
+// versionJob is a job that uses a part of a plan.
 type versionJob struct {
 	name, input string
 	flags       []string
-	newer       bool
 	onto        string // a query for the file that the output has before; empty if there is none
 }
 
 var versionJobs = []versionJob{
-	{"values", "events", []string{"--partition-by", "kind"}, false, ""},
-	{"hash", "events", []string{"--by", "id", "-n", "3"}, false, ""},
-	{"wider integers", "wider", []string{"--merge-schema", "--no-shuffle"}, false, ""},
-	{"global sort", "events", []string{"--range-by", "id", "--sort-within", "id", "-n", "2"}, false, ""},
-	{"hash in directories", "events", []string{"--partition-by", "kind", "--by", "id"}, false, ""},
-	{"days", "events", []string{"--partition-by", "day(ts)"}, true, ""},
-	{"scales", "scales", []string{"--merge-schema", "--no-shuffle"}, true, ""},
-	{"names in other case", "names", []string{"--merge-schema", "--no-shuffle"}, true, ""},
-	{"columns of directories", "hive", []string{"--no-shuffle"}, true, ""},
-	{"parts of paths", "events/{part}.parquet", []string{"--no-shuffle"}, true, ""},
-	{"names of files", "events", []string{"--file-name-column", "source", "--no-shuffle"}, true, ""},
-	{"comments", "comments", []string{"--csv-comment", "#", "--no-shuffle"}, true, ""},
-	{"rows in an object", "page", []string{"--no-shuffle"}, true, ""},
-	{"no header", "rows", []string{"--no-shuffle"}, true, ""},
-	{"to CSV", "events", []string{"--format", "csv", "--no-shuffle"}, true, ""},
-	{"narrower types", "wider/b.parquet", []string{"--mode", "append", "--no-shuffle"}, true, "SELECT 1.5::FLOAT AS n"},
-	{"values as text", "events", []string{"--type", "id=string", "--no-shuffle"}, true, ""},
-	{"random order", "events", []string{"--shuffle-rows", "1", "-n", "3"}, true, ""},
-	{"files written again", "wider/b.parquet", []string{"--mode", "append", "--widen", "--no-shuffle"}, true,
+	{"values", "events", []string{"--partition-by", "kind"}, ""},
+	{"hash", "events", []string{"--by", "id", "-n", "3"}, ""},
+	{"wider integers", "wider", []string{"--merge-schema", "--no-shuffle"}, ""},
+	{"global sort", "events", []string{"--range-by", "id", "--sort-within", "id", "-n", "2"}, ""},
+	{"hash in directories", "events", []string{"--partition-by", "kind", "--by", "id"}, ""},
+	{"days", "events", []string{"--partition-by", "day(ts)"}, ""},
+	{"scales", "scales", []string{"--merge-schema", "--no-shuffle"}, ""},
+	{"names in other case", "names", []string{"--merge-schema", "--no-shuffle"}, ""},
+	{"columns of directories", "hive", []string{"--no-shuffle"}, ""},
+	{"parts of paths", "events/{part}.parquet", []string{"--no-shuffle"}, ""},
+	{"names of files", "events", []string{"--file-name-column", "source", "--no-shuffle"}, ""},
+	{"comments", "comments", []string{"--csv-comment", "#", "--no-shuffle"}, ""},
+	{"rows in an object", "page", []string{"--no-shuffle"}, ""},
+	{"no header", "rows", []string{"--no-shuffle"}, ""},
+	{"to CSV", "events", []string{"--format", "csv", "--no-shuffle"}, ""},
+	{"narrower types", "wider/b.parquet", []string{"--mode", "append", "--no-shuffle"}, "SELECT 1.5::FLOAT AS n"},
+	{"values as text", "events", []string{"--type", "id=string", "--no-shuffle"}, ""},
+	{"random order", "events", []string{"--shuffle-rows", "1", "-n", "3"}, ""},
+	{"files written again", "wider/b.parquet", []string{"--mode", "append", "--widen", "--no-shuffle"},
 		"SELECT 7::INTEGER AS n"},
 }
 
@@ -82,41 +83,33 @@ func versionInputs(t *testing.T) string {
 	return dir
 }
 
-// TestNewPlansOnReleasedExecutors requires that an executor of the first release writes what a new one writes, or gets
-// no task.
-func TestNewPlansOnReleasedExecutors(t *testing.T) {
+// TestNewPlansWaitForANewExecutor requires that the executor of no release gets a task, and that the job continues as
+// soon as a new one arrives.
+func TestNewPlansWaitForANewExecutor(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, "..", released.First)
-	in := versionInputs(t)
-	c := startVersions(t, program, old, "--executor-timeout", "3s")
-	for _, j := range versionJobs {
-		t.Run(j.name, func(t *testing.T) {
-			t.Parallel()
-			out := t.TempDir()
-			if j.onto != "" {
-				writeParquet(t, out+"/cluster/a.parquet", j.onto)
-			}
-			r := sluice(t, append([]string{"repartition", filepath.Join(in, j.input), "--out", out + "/cluster", "--coordinator",
-				c}, j.flags...)...)
-			if j.newer {
-				if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-					t.Errorf("want a message that names the executors with an older version\n%s", r)
-				}
-				return
-			}
-			r.mustExit(t, 0)
-			mustSluice(t, append([]string{"repartition", filepath.Join(in, j.input), "--out", out + "/here"}, j.flags...)...)
-			compareRows(t, "the output of the released executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
-		})
+	in, out := versionInputs(t)+"/events", t.TempDir()+"/out"
+	c := startCluster(t, 0)
+	for i, commit := range released.All {
+		c.addExecutorOf(released.Program(t, "..", commit), fmt.Sprint("--id=old", i))
 	}
+	c.waitForExecutors(len(released.All))
+	p := startWaiting(t, "repartition", in, "--by", "id", "-n", "3", "--out", out, "--coordinator", c.address)
+	s, _ := c.theJob()
+	if r := mustSluice(t, "describe", "job", s.ID, "--coordinator", c.address); !strings.Contains(r.stdout, "old0, old1") {
+		t.Errorf("want the names of the executors\n%s", r)
+	}
+	if stage := s.stage("map"); stage.Tasks == 0 || stage.Running+stage.Done > 0 {
+		t.Errorf("got %+v, want tasks that wait", stage)
+	}
+	c.addExecutor()
+	p.wait().mustExit(t, 0)
+	sameRows(t, in, out)
 }
 
-// TestNewPlansOnExecutorsOfTheLastRelease requires that such an executor writes what a new one writes.
-//
-//sluice:part versions
-func TestNewPlansOnExecutorsOfTheLastRelease(t *testing.T) {
+// TestNewPlansNextToAnExecutorOfTheLastRelease requires that such a cluster writes what one process writes.
+func TestNewPlansNextToAnExecutorOfTheLastRelease(t *testing.T) {
 	t.Parallel()
-	c, in := startVersions(t, program, released.Program(t, "..", released.Last)), versionInputs(t)
+	c, in := startNextTo(t, released.Program(t, "..", released.Last)), versionInputs(t)
 	for _, j := range versionJobs {
 		if j.name == "narrower types" { // its value does not fit
 			continue
@@ -129,24 +122,23 @@ func TestNewPlansOnExecutorsOfTheLastRelease(t *testing.T) {
 		}
 		mustSluice(t, append(job, "--out", out+"/cluster", "--coordinator", c)...)
 		mustSluice(t, append(job, "--out", out+"/here")...)
-		compareRows(t, j.name+" on the released executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
+		compareRows(t, j.name+" next to the released executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
 	}
 }
 
-// TestFieldsOfStructsNeedNewProcesses requires a refusal where released processes would write nulls for a field.
+// TestFieldsOfStructsNeedNewProcesses requires a refusal or a wait where processes of 0.7.0 would write nulls.
 //
 //sluice:part versions
 func TestFieldsOfStructsNeedNewProcesses(t *testing.T) {
 	t.Parallel()
-	old, dir := released.Program(t, "..", released.Last), t.TempDir()
+	old, dir := released.Program(t, "..", released.Seventh), t.TempDir()
 	writeParquet(t, dir+"/in/a.parquet", "SELECT 1 AS id, {'mag': 2.5} AS p")
 	job := []string{"repartition", dir + "/in", "--select", "id, p.mag as m", "--out", dir + "/out", "--coordinator"}
-	oldExecutor := startVersions(t, program, old, "--executor-timeout", "3s")
-	for _, c := range []string{startVersions(t, old, program), oldExecutor} {
-		if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "fields of structs") {
-			t.Errorf("want a refusal that names the fields\n%s", r)
-		}
+	r := sluice(t, append(job, startVersions(t, old, program))...)
+	if r.code == 0 || !strings.Contains(r.stderr, "fields of structs") {
+		t.Errorf("want a refusal that names the fields\n%s", r)
 	}
+	mustWait(t, append(job, startVersions(t, program, old))...)
 	mustSluice(t, append(job, startVersions(t, program, program))...)
 	writeParquet(t, dir+"/want/a.parquet", "SELECT 1 AS id, 2.5 AS m")
 	compareRows(t, "the output of the cluster", filesOf(t, dir+"/out"), filesOf(t, dir+"/want"))
@@ -159,8 +151,8 @@ func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	in := versionInputs(t)
 	c := startVersions(t, old, program)
 	for _, j := range append(versionJobs[:3:3],
-		versionJob{"to CSV", "events", []string{"--format", "csv", "--no-shuffle"}, false, ""},
-		versionJob{"spaces in a header", "spaces", []string{"--no-shuffle"}, false, ""}) {
+		versionJob{"to CSV", "events", []string{"--format", "csv", "--no-shuffle"}, ""},
+		versionJob{"spaces in a header", "spaces", []string{"--no-shuffle"}, ""}) {
 		t.Run(j.name, func(t *testing.T) {
 			t.Parallel()
 			out := t.TempDir()
@@ -175,8 +167,8 @@ func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	}
 }
 
-// TestClustersSinceTheThirdRelease runs the plans of each of these releases on a new executor, and its client and its
-// executor with a new coordinator.
+// TestClustersSinceTheThirdRelease runs the plans of each of these releases on a new executor, and its client with a
+// new coordinator.
 func TestClustersSinceTheThirdRelease(t *testing.T) {
 	t.Parallel()
 	for _, commit := range released.Since(released.Third) {
@@ -205,7 +197,7 @@ func mixClusters(t *testing.T, commit string) {
 	}
 
 	l := newKeyedLoad(t)
-	c = startVersions(t, program, old)
+	c = startNextTo(t, old)
 	run(l.job("--coordinator", c)...)
 	run(l.job("--coordinator", c, "--key", "a")...)
 	l.run(l.job("--key", "a"))
@@ -296,11 +288,78 @@ func startVersions(t *testing.T, coordinator, executor string, flags ...string) 
 		r := sluice(t, "health", address)
 		return r.code == 0, r.String()
 	})
+	addVersion(t, address, executor, 1)
+	return address
+}
+
+// addVersion adds an executor to a cluster, and waits until that has n of them.
+func addVersion(t *testing.T, address, executor string, n int) {
+	t.Helper()
 	startProgram(t, executor, clusterLife, "executor", "--coordinator", address, "--temp-dir", t.TempDir(), "--threads",
 		"1", "--memory-limit", "512MiB")
 	waitFor(t, "an executor", startDeadline, func() (bool, string) {
 		r := sluice(t, "get", "executors", "--coordinator", address, "-o", "json")
-		return strings.Contains(r.stdout, `"alive"`), r.String()
+		return strings.Count(r.stdout, `"alive"`) == n, r.String()
 	})
+}
+
+// startNextTo starts a new coordinator with flags, a released executor and a new one, and returns the address.
+func startNextTo(t *testing.T, old string, flags ...string) string {
+	t.Helper()
+	address := startVersions(t, program, old, flags...)
+	addVersion(t, address, program, 2)
 	return address
+}
+
+// startWaiting starts a job, and returns when its client asks to replace processes.
+func startWaiting(t *testing.T, args ...string) *process {
+	t.Helper()
+	p := start(t, commandDeadline, args...)
+	waitFor(t, "a job that waits for an upgrade", stateDeadline, func() (bool, string) {
+		if !p.running() {
+			t.Fatalf("want a job that waits\n%s", p.wait())
+		}
+		return strings.Contains(p.stderr.String(), "an older version of sluice: replace"), p.stderr.String()
+	})
+	return p
+}
+
+// mustWait requires that a job waits for an upgrade, and cancels it.
+func mustWait(t *testing.T, args ...string) {
+	t.Helper()
+	p := startWaiting(t, args...)
+	p.signal(syscall.SIGINT)
+	if r := p.wait(); r.code == 0 {
+		t.Errorf("want a cancelled job\n%s", r)
+	}
+}
+
+// upgradeDuring lets the released coordinator plan the cluster's only job, and a new one with flags run it. The
+// executors are paused until then.
+func (c *cluster) upgradeDuring(job []string, flags ...string) result {
+	c.t.Helper()
+	for _, e := range c.executors {
+		e.signal(syscall.SIGSTOP)
+	}
+	p := start(c.t, commandDeadline, append(job, "--coordinator", c.address)...)
+	c.waitForJob("a plan", func(s jobStatus) bool { return s.State == "running" })
+	c.coordinator.kill()
+	c.coordinator.wait()
+	c.release = ""
+	c.startCoordinator(flags...)
+	for _, e := range c.executors {
+		e.signal(syscall.SIGCONT)
+	}
+	r := p.wait()
+	r.mustExit(c.t, 0)
+	return r
+}
+
+// runReleasedPlan runs a job that a release has planned on its executor, under a new coordinator.
+func runReleasedPlan(t *testing.T, old string, job []string) result {
+	t.Helper()
+	c := startClusterOf(t, old, 0)
+	c.addExecutorOf(old)
+	c.waitForExecutors(1)
+	return c.upgradeDuring(job)
 }

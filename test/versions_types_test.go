@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/test/released"
@@ -23,7 +22,7 @@ func TestNewConversionsWithTheFifthRelease(t *testing.T) {
 			dir+"/arrow/"+typ[:3])
 	}
 	current := startVersions(t, program, program)
-	oldExecutor := startVersions(t, program, released.Program(t, "..", released.Fifth), "--executor-timeout", "3s")
+	oldExecutor := startVersions(t, program, released.Program(t, "..", released.Fifth))
 	for name, input := range map[string][]string{
 		"dates":  {dir + "/a.csv", "--date-format", "%m/%d/%Y", "--on-bad-record", "null"},
 		"widths": {dir + "/arrow"},
@@ -34,9 +33,6 @@ func TestNewConversionsWithTheFifthRelease(t *testing.T) {
 		mustSluice(t, job("-here")...)
 		mustSluice(t, job("-cluster", "--coordinator", current)...)
 		compareRows(t, name, filesOf(t, dir+"/"+name+"-cluster"), filesOf(t, dir+"/"+name+"-here"))
-		r := sluice(t, job("-old", "--coordinator", oldExecutor)...)
-		if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
-			t.Errorf("%s: want a message that names the executors with an older version\n%s", name, r)
-		}
+		mustWait(t, job("-old", "--coordinator", oldExecutor)...)
 	}
 }

@@ -5,27 +5,23 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// TestReleasedExecutorsUnshredNoVariants requires a refusal, because they would lose the shredded keys.
+// TestReleasedExecutorsUnshredNoVariants requires that the job waits, because they would lose the shredded keys.
 func TestReleasedExecutorsUnshredNoVariants(t *testing.T) {
 	t.Parallel()
 	in, err := filepath.Abs("../formats/variant/testdata/damaged-b5b0e890.parquet")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := startVersions(t, program, released.Program(t, "..", released.Sixth), "--executor-timeout", "3s")
-	r := sluice(t, "repartition", in, "-n", "1", "--out", filepath.Join(t.TempDir(), "out"), "--coordinator", c)
-	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !strings.Contains(r.stderr, "unshredded") {
-		t.Fatalf("want a message that names variants and the executors with an older version\n%s", r)
-	}
+	c := startVersions(t, program, released.Program(t, "..", released.Sixth))
+	mustWait(t, "repartition", in, "-n", "1", "--out", filepath.Join(t.TempDir(), "out"), "--coordinator", c)
 }
 
-// TestReleasedExecutorsMakeNoVariantsOfJSON requires a refusal that leaves the output as it was.
+// TestReleasedExecutorsMakeNoVariantsOfJSON requires that the waiting job leaves the output as it was.
 func TestReleasedExecutorsMakeNoVariantsOfJSON(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -34,10 +30,8 @@ func TestReleasedExecutorsMakeNoVariantsOfJSON(t *testing.T) {
 	}
 	writeParquet(t, dir+"/out/a.parquet", "SELECT 1::BIGINT AS id, {n: 1}::VARIANT AS v")
 	job := []string{"repartition", dir + "/new.json", "--out", dir + "/out", "--mode", "append", "--coordinator"}
-	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
-	if r := sluice(t, append(job, c)...); r.code == 0 || !strings.Contains(r.stderr, "column of variants") {
-		t.Fatalf("want a refusal that names the variants\n%s", r)
-	}
+	c := startVersions(t, program, released.Program(t, "..", released.Seventh))
+	mustWait(t, append(job, c)...)
 	mustSluice(t, append(job, startVersions(t, program, program))...)
 	got := duckRows(t, "SELECT id, v.n::INT FROM '"+dir+"/out/*.parquet' ORDER BY id")
 	compareRows(t, "the output", got, duckRows(t, "FROM (VALUES (1, 1), (2, 2))"))

@@ -22,44 +22,103 @@ type upgrade struct {
 }
 
 // TestRollingUpgrade replaces the processes of a cluster of the first and of the last release one after another, while
-// a job runs at each step. Clients of both versions are used.
+// a job runs or waits at each step. Clients of both versions are used.
 func TestRollingUpgrade(t *testing.T) {
 	for _, commit := range []string{released.First, released.Last} {
 		t.Run(commit, func(t *testing.T) {
 			old := released.Program(t, filepath.Join("..", ".."), commit)
-			t.Run("coordinators_first", func(t *testing.T) {
-				u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
-				u.replaceCoordinators()
-				u.replaceExecutors()
+			t.Run("executors_first", func(t *testing.T) {
+				u := newUpgrade(t, old)
+				for _, n := range u.executors {
+					u.whileMapping()
+					u.restart(n, u.new)
+				}
+				u.restart(u.replaceTwoCoordinators(), u.new)
 				u.finish()
 			})
-			t.Run("executors_first", func(t *testing.T) {
-				u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
-				u.replaceExecutors()
-				u.replaceCoordinators()
+			t.Run("coordinators_first", func(t *testing.T) {
+				u := newUpgrade(t, old)
+				u.restart(u.replaceTwoCoordinators(), u.new)
+				u.replaceExecutorsLast()
 				u.finish()
 			})
 		})
 	}
 }
 
-// replaceCoordinators replaces the leader twice. Then the last coordinator of the released version follows a leader of
-// the new version during a whole job, before it is replaced.
-func (u *upgrade) replaceCoordinators() {
+// TestALostCoordinatorHoldsUpNoUpgrade replaces both roles at once, as Helm does, and loses the last old coordinator.
+func TestALostCoordinatorHoldsUpNoUpgrade(t *testing.T) {
+	u := newUpgrade(t, released.Program(t, filepath.Join("..", ".."), released.Last))
+	u.whileMapping()
+	u.restart(u.executors[0], u.new)
+	last := u.replaceTwoCoordinators()
+	last.kill()
+	u.restart(u.executors[1], u.new)
+	u.jobs[len(u.jobs)-1].end()
+	u.program = u.new
+	u.start(last)
+	u.awaitHealth()
+	u.finish()
+}
+
+func newUpgrade(t *testing.T, old string) *upgrade {
+	return &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
+}
+
+// replaceTwoCoordinators returns the third one. It follows a new leader, and the newest job waits for its replacement.
+func (u *upgrade) replaceTwoCoordinators() (last *node) {
 	u.t.Helper()
 	for range 2 {
-		u.whileMapping()
+		if u.isOld(u.leader()) {
+			u.whileMapping()
+		} else {
+			u.submitNext().until("waiting for two coordinators", waitsFor("coordinators"))
+		}
 		u.restart(u.oldLeader(), u.new)
 	}
-	last := u.coordinators[slices.IndexFunc(u.coordinators, u.isOld)]
-	if u.leader() == last {
+	last = u.oldLeader()
+	for u.leader() == last {
 		u.restart(last, u.old)
 	}
-	u.submitNext().end()
-	if u.leader() == last {
-		u.t.Error("the coordinator of the released version leads: it received no entries of the new version")
+	s := u.submitNext().until("waiting for a coordinator", waitsFor("coordinator "+last.address))
+	if s.State != "planning" || !last.running() {
+		u.t.Fatalf("the job is %s next to an older coordinator, which runs: %t", s.State, last.running())
 	}
-	u.restart(last, u.new)
+	return last
+}
+
+// waitsFor returns the condition that a job asks to replace some processes.
+func waitsFor(processes string) func(jobStatus) bool {
+	return func(s jobStatus) bool {
+		return strings.HasPrefix(s.Detail, "waiting: the "+processes+" ") && strings.Contains(s.Detail, "older version")
+	}
+}
+
+// replaceExecutorsLast requires that the old executors finish the plans from before the upgrade, and get no other task.
+func (u *upgrade) replaceExecutorsLast() {
+	u.t.Helper()
+	for _, j := range u.jobs {
+		j.until("ended or waiting", func(s jobStatus) bool { return s.ended() || waitsFor("executors")(s) })
+	}
+	if s, _ := u.jobs[0].status(); s.State != "succeeded" {
+		u.t.Errorf("the plan from before the upgrade has not finished on the old executors: %+v", s)
+	}
+	newest := u.jobs[len(u.jobs)-1]
+	newest.until("waiting for executors", waitsFor("executors"))
+	u.restart(u.executors[0], u.new)
+	newest.until("ended", func(s jobStatus) bool {
+		var all []executorStatus
+		if err := u.ask(&all, "get", "executors"); err != nil {
+			return false
+		}
+		for _, x := range all { // a map output stays until the end of its job
+			if x.Addr == u.executors[1].address && x.Running+x.Outputs > 0 {
+				u.t.Fatalf("the old executor has got a task of a new plan: %+v", x)
+			}
+		}
+		return s.ended()
+	})
+	u.restart(u.executors[1], u.new)
 }
 
 // oldLeader returns the leader if it is of the released version, else another coordinator of that version.
@@ -71,14 +130,6 @@ func (u *upgrade) oldLeader() *node {
 }
 
 func (u *upgrade) isOld(n *node) bool { return n.cmd.Path == u.old }
-
-func (u *upgrade) replaceExecutors() {
-	u.t.Helper()
-	for _, n := range u.executors {
-		u.whileMapping()
-		u.restart(n, u.new)
-	}
-}
 
 // submitNext submits a job. It uses clients of the two versions alternately.
 func (u *upgrade) submitNext() *job {
