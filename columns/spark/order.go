@@ -98,6 +98,20 @@ func (l *Leaf) NumberKeys(keys []uint64, vals *vector.Values, first int) {
 	}
 }
 
+// IsNumber reports whether the leaf has whole numbers, decimals or floating point numbers.
+func (l *Leaf) IsNumber() bool { return l.kind >= kindInt8 && l.kind <= kindDecimal }
+
+// Scale returns the digits after the point of a decimal; 0 for other types.
+func (l *Leaf) Scale() int { return max(l.scale, 0) }
+
+// FloatBits returns the width of floating point numbers; 0 for other types.
+func (l *Leaf) FloatBits() int {
+	return map[kind]int{kindFloat16: 16, kindFloat: 32, kindDouble: 64}[l.kind]
+}
+
+// FloatKey returns the NumberKey of a floating point number of any width.
+func FloatKey(f float64) uint64 { return floatKey(f) }
+
 // floatKey inverts the bits of negative numbers and the sign of others, so that their order is that of integers.
 func floatKey(f float64) uint64 {
 	bits := doubleBits(f)

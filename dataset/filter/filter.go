@@ -70,12 +70,7 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 	leaf := slices.IndexFunc(pq.Leaves(sc), func(c *schema.Column) bool { return slices.Equal(c.ColumnPath(), n.path) })
 	name := strings.Join(n.path, ".")
 	if leaf < 0 {
-		if _, err := pq.Field(sc, n.path[0]); err != nil {
-			return nil, model.Failf(model.ReasonUser, "where: %w", err)
-		}
-		return nil, model.Failf(model.ReasonUser,
-			"where: column %q is a structure or a list: compare one of its fields, for example a.b, "+
-				"or filter by a list with `sluice query`", name)
+		return nil, errNoLeaf(sc, n.path)
 	}
 	col := sc.Column(leaf)
 	if col.MaxRepetitionLevel() > 0 {
@@ -99,37 +94,77 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 		t.slot = len(f.leaves)
 		f.leaves = append(f.leaves, leaf)
 	}
-	if n.kind == kindLike && !isText(col) && !isBinary(col) {
+	if n.kind == kindLike && !isText(col) && !isBinary(col) && !isNull(col) {
 		return nil, model.Failf(model.ReasonUser, "where: like needs text, and column %q is %s: compare it with =, < or "+
 			"between, or make it text with --type", name, pq.Describe(col.SchemaNode()))
 	}
+	return t, f.addValues(t, n, name)
+}
+
+// errNoLeaf returns why a path is not that of a leaf.
+func errNoLeaf(sc *schema.Schema, path []string) error {
+	i, err := pq.Field(sc, path[0])
+	if err != nil {
+		return model.Failf(model.ReasonUser, "where: %w", err)
+	}
+	n := sc.Root().Field(i)
+	for depth, name := range path[1:] {
+		g, isGroup := n.(*schema.GroupNode)
+		if isGroup && n.ConvertedType() != schema.ConvertedTypes.None { // a list or a map
+			break
+		}
+		if !isGroup || g.FieldIndexByName(name) < 0 {
+			return model.Failf(model.ReasonUser, "where: column %q has no field %q in the input",
+				strings.Join(path[:depth+1], "."), name)
+		}
+		n = g.Field(g.FieldIndexByName(name))
+	}
+	return model.Failf(model.ReasonUser, "where: column %q is a structure or a list: compare one of its fields, "+
+		"for example a.b, or filter by a list with `sluice query`", strings.Join(path, "."))
+}
+
+// addValues gives a test the values of a node, whose column has a name.
+func (f *Filter) addValues(t *test, n *node, name string) error {
+	l, col := t.leaf, t.leaf.Column()
 	for _, value := range n.values {
-		if value.isTime {
+		x, isNumber := parseNumber([]byte(value.text))
+		switch {
+		case isNull(col): // no row has a value, so any key gives the same result
+			t.keys = append(t.keys, outside(true))
+		case value.isTime:
 			key, err := keyOfTime(l, name, value.text)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			t.keys, t.dates = append(t.keys, key), isText(col)
-			continue
-		}
-		if value.number && isText(col) {
-			if x, ok := parseNumber([]byte(value.text)); ok {
-				t.numbers = append(t.numbers, x)
-				continue
+		case isNumber && value.number && isText(col):
+			t.numbers = append(t.numbers, x)
+		case isNumber && l.IsNumber():
+			t.keys = append(t.keys, keyOfNumber(l, x, strings.TrimSpace(value.text)))
+		default:
+			v, err := f.valueFor(l, name, value.text)
+			if err != nil {
+				return err
 			}
+			t.keys = append(t.keys, l.AppendKey(nil, v, true))
 		}
-		v, err := f.valueFor(l, name, value.text)
-		if err != nil {
-			return nil, err
-		}
-		t.keys = append(t.keys, l.AppendKey(nil, v, true))
 	}
 	slices.SortFunc(t.keys, bytes.Compare)
-	isBetweenDays := func(key []byte) bool { return len(key) > spark.NumberKeyBytes }
-	if l.NumberKeyed() && vector.Width(col) > 0 && !slices.ContainsFunc(t.keys, isBetweenDays) {
+	if !l.NumberKeyed() {
+		return nil
+	}
+	n.snap(t)
+	isNoValue := func(key []byte) bool { return len(key) != spark.NumberKeyBytes }
+	if vector.Width(col) > 0 && !slices.ContainsFunc(t.keys, isNoValue) {
 		t.numberKeys = lists.Of(t.keys, binary.BigEndian.Uint64)
 	}
-	return t, nil
+	return nil
+}
+
+// isNull reports whether a column has the type that pandas and pyarrow give to a column without values.
+func isNull(col *schema.Column) bool {
+	_, is := col.LogicalType().(schema.NullLogicalType)
+	return is
 }
 
 // isText reports whether a column contains text.

@@ -138,6 +138,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		"n = 1 n":                        `AND, OR or the end is expected at "n"`,
 		"m = 1":                          `did you mean "n"`,
 		"s = 1":                          "compare one of its fields",
+		"s.z = 1":                        `column "s" has no field "z"`,
+		"n.z = 1":                        `column "n" has no field "z"`,
 		"l.x = 1":                        "in a list",
 		"n like 'a'":                     "like needs text",
 		"name like n":                    "a pattern in single quotes",

@@ -3,8 +3,9 @@
 // An expression compares columns with values, with the operators of SQL: =, <>, <, <=, >, >=, IN (...), BETWEEN, LIKE,
 // ILIKE, IS NULL, AND, OR, NOT and parentheses. Texts are in single quotes. A text column is compared with a number as
 // a number: 01 equals 1, but not '1'. Names that contain other characters than letters, digits and '_' are in double
-// quotes or backticks. a.b is field b of struct a. Values are compared as Spark does. A comparison with null is neither
-// true nor false, and a row is selected only if the whole expression is true.
+// quotes or backticks. a.b is field b of struct a. Values are compared as Spark does, and any number with any numeric
+// column by its value. A comparison with null is neither true nor false, and a row is selected only if the whole
+// expression is true.
 package filter
 
 import (
@@ -426,6 +427,30 @@ func (e *Expr) Columns() []string {
 		}
 	})
 	return out
+}
+
+// Fields returns the paths of the nested fields in the expression.
+func (e *Expr) Fields() (paths [][]string) {
+	e.root.each(func(n *node) {
+		if len(n.path) > 1 {
+			paths = append(paths, n.path)
+		}
+	})
+	return paths
+}
+
+// NotNullColumns returns the top-level columns that the expression tests with IS NOT NULL, in any spelling of that.
+func (e *Expr) NotNullColumns() []string { return e.root.notNull(false, nil) }
+
+// notNull is NotNullColumns for a node that may stand below an odd number of NOTs. It appends to columns.
+func (n *node) notNull(negated bool, columns []string) []string {
+	if n.kind == kindIsNull && negated && len(n.path) == 1 {
+		return append(columns, n.path[0])
+	}
+	for _, p := range n.parts {
+		columns = p.notNull(negated != (n.kind == kindNot), columns)
+	}
+	return columns
 }
 
 func (n *node) each(f func(*node)) {
