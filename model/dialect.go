@@ -67,4 +67,6 @@ type ColumnForm struct {
 	// follows the sample. An executor that ignores them reads both as one number.
 	WatchOnes bool `json:"watch_ones,omitempty"`
 	WatchTens bool `json:"watch_tens,omitempty"`
+	// AlwaysNull states that blank values and all words for null are null, also in quotes and in a column of text.
+	AlwaysNull bool `json:"always_null,omitempty"`
 }

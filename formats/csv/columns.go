@@ -35,7 +35,10 @@ func (r *Reader) prepare(to record.Columns) bool {
 		if leaf.MaxRepetitionLevel() > 0 || leaf.MaxDefinitionLevel() > 1 {
 			return false
 		}
-		column := textcolumn.New(c.Type, leaf, &c.formats)
+		var column *textcolumn.Column
+		if !c.alwaysNull || !c.isText { // for other types it asks c.missing
+			column = textcolumn.New(c.Type, leaf, &c.formats)
+		}
 		if column != nil {
 			column.Nullable, column.Uncoded = c.Nullable, to.Uncoded
 			column.Nulls = s.nulls

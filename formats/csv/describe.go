@@ -174,11 +174,13 @@ func (s *sample) columnWords() (w []string) {
 		columns[text] = append(columns[text], column)
 	}
 	for _, c := range s.dialect.Columns {
-		if slices.Contains(s.spareColumns, c.Field) {
+		spare := slices.Contains(s.spareColumns, c.Field)
+		if spare && !c.AlwaysNull {
 			continue
 		}
 		name := s.names[c.Field]
 		switch {
+		case spare:
 		case c.Decimal == ",":
 			add("a decimal comma", name, "--decimal")
 		case c.Decimal == ".":

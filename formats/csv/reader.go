@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textcolumn"
+	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -43,6 +44,8 @@ type column struct {
 	build  array.Builder
 	isText bool // a quoted field is never null
 	nulls  [][]byte
+	// alwaysNull is model.ColumnForm.AlwaysNull.
+	alwaysNull bool
 	// formats are those of append.
 	formats textvalue.Formats
 	// cells is the column that gets the text of the same field; 0 if there is none. isCells is set in that column.
@@ -245,6 +248,7 @@ func (r *Reader) forms() error {
 			return err
 		}
 		c.formats = formats
+		c.alwaysNull = f.AlwaysNull && c.Nullable
 		for _, n := range f.Null {
 			c.nulls = append(c.nulls, []byte(n))
 		}
@@ -429,6 +433,10 @@ func (r *Reader) value(f *field, c int) error {
 		col.build.AppendNull()
 		return nil
 	}
+	if col.alwaysNull && col.isText && col.missing(f.text) {
+		col.build.AppendNull()
+		return nil
+	}
 	err := col.append(f.text)
 	if err == nil {
 		return nil
@@ -444,7 +452,7 @@ func (r *Reader) value(f *field, c int) error {
 // found in the column.
 func (c *column) missing(text []byte) bool {
 	text = bytes.TrimSpace(text)
-	if len(text) == 0 {
+	if len(text) == 0 || (c.alwaysNull && textinfer.MeansNull(string(text))) {
 		return true
 	}
 	for _, n := range c.nulls {

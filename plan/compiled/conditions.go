@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -19,10 +20,30 @@ func (j *Job) ComparedColumns() ([]string, error) {
 	return append(where.Columns(), j.MarkColumns()...), nil
 }
 
+// ComparedFields returns the paths of the nested fields that these conditions read. Other steps report a condition
+// that cannot be parsed.
+func (j *Job) ComparedFields() (paths [][]string) {
+	for _, text := range []string{j.Where, j.DeleteWhere} {
+		if e, err := filter.Parse(text); err == nil {
+			paths = append(paths, e.Fields()...)
+		}
+	}
+	return paths
+}
+
 // MarkColumns returns the columns that mark a row as a delete. At has refused a condition that cannot be parsed.
 func (j *Job) MarkColumns() []string {
 	if e, err := filter.Parse(j.DeleteWhere); err == nil && j.DeleteWhere != "" {
 		return e.Columns()
+	}
+	return nil
+}
+
+// NotNullMarks returns the columns in which the condition for deletes tests for a value, with IS NOT NULL. Those of
+// the key are left out: such a test makes a delete of every row, and NA can be the key of one.
+func (j *Job) NotNullMarks() []string {
+	if e, err := filter.Parse(j.DeleteWhere); err == nil && j.DeleteWhere != "" {
+		return lists.Without(e.NotNullColumns(), j.UniqueBy)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package textinfer
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -24,14 +25,24 @@ type Feed struct {
 	// set, and Late the columns whose type a value outside the sample has determined.
 	Stored, Given map[string]Kind
 	Late          []string
+	// Unstored are the kinds of the columns that earlier jobs have read without writing them, such as those of a filter.
+	Unstored map[string]Kind
 	// Read are the columns whose values the job uses; nil means all.
 	Read []string
+	// AlwaysNull are the columns in which blank values and words such as NULL are null, whatever their other values are.
+	// A value there deletes a row, and a day without deletes has no value that would show the type.
+	AlwaysNull []string
 	// Disputes are the guesses that files which the job does not read have contradicted.
 	Disputes []Dispute
 	// Zone returns the name of the zone that contains a file. nil puts all files into one zone.
 	Zone func(file string) string
 	// Now is the time of the job.
 	Now time.Time
+}
+
+// isAlwaysNull reports whether a column is one of AlwaysNull, whose names may differ in case.
+func (f *Feed) isAlwaysNull(column string) bool {
+	return slices.ContainsFunc(f.AlwaysNull, func(name string) bool { return strings.EqualFold(name, column) })
 }
 
 // Kind is a group of types whose values have the same spellings.

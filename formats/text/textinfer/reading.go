@@ -200,7 +200,7 @@ type Resolved struct {
 
 // Resolve decides how the columns of a file are read. Afterwards each of them has the type of its values. The error
 // refuses the file.
-func (r *Reading) Resolve(f *File) ([]Resolved, error) {
+func (r *Reading) Resolve(f *File) (_ []Resolved, err error) {
 	if slices.ContainsFunc(f.Names, func(name string) bool { return r.columns[name] == nil }) {
 		return nil, errors.New("its columns have changed while the job was planned; run the job again")
 	}
@@ -224,24 +224,36 @@ func (r *Reading) Resolve(f *File) ([]Resolved, error) {
 	for i := range f.Columns {
 		q.column = f.Names[i]
 		t := &f.Columns[i]
+		alwaysNull := r.feed.isAlwaysNull(q.column) || r.isQuiet(q.column, t)
 		if patterned && t.onlyISO() && r.kind(q.column).spelled() == KindDate {
 			t.Column = Column{seen: t.iso}
 			out[i] = Resolved{Form: model.ColumnForm{Date: model.PatternISO, Null: t.nulls}, Spare: true}
-			continue
-		}
-		var err error
-		if out[i], err = r.resolve(f, t, q); err != nil {
+		} else if out[i], err = r.resolve(f, t, q, alwaysNull); err != nil {
 			return nil, err
+		}
+		if form := &out[i].Form; alwaysNull {
+			form.AlwaysNull, form.Null = true, union(form.Null, t.nulls)
 		}
 	}
 	return out, nil
 }
 
-// resolve decides how a column is read.
-func (r *Reading) resolve(f *File, t *Texts, q question) (out Resolved, err error) {
+// isQuiet reports whether a column has no value in any file, and had another type than text in earlier jobs, although
+// the dataset does not show that type. Its words for null are then null, as in one job over all files.
+func (r *Reading) isQuiet(name string, t *Texts) bool {
+	c := r.columns[name]
+	if r.kind(name) != 0 || c.fileWithValues != "" || t.seen != 0 {
+		return false
+	}
+	hadType := func(k model.KnownForm) bool { return k.Basis.Certain() } // kind has ruled out a form of text
+	return r.feed.Unstored[name].typed() || len(c.Null) > 0 || slices.ContainsFunc(c.earlier, hadType)
+}
+
+// resolve decides how a column is read. alwaysNull states that its words for null are no text.
+func (r *Reading) resolve(f *File, t *Texts, q question, alwaysNull bool) (out Resolved, err error) {
 	c := r.columns[q.column]
 	want := r.kind(q.column)
-	h := Hints{LastYear: r.options.LastYear, Typed: want.typed() || (want == 0 && c.fileWithValues != "")}
+	h := Hints{LastYear: r.options.LastYear, Typed: alwaysNull || want.typed() || (want == 0 && c.fileWithValues != "")}
 	for _, k := range spelledKinds {
 		var proved bool
 		q.fit, proved = t.spellings(k, r.options.LastYear)

@@ -25,6 +25,7 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 		return f, nil
 	}
 	f.Adds = r.Job.AddsFiles()
+	f.AlwaysNull = r.Job.NotNullMarks()
 	f.Partial, f.Disputes = r.OneOfMany, r.Disputes
 	f.Now = time.Now().UTC().Truncate(time.Second)
 	zoneOf := r.Landing.ZoneOf(r.FS, r.Job.Input)
@@ -61,6 +62,9 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 	d := r.Dataset.Description
 	f.Known = d.Forms
 	if f.Stored, err = recordfile.TextKinds(r.Dataset.Schema); err != nil {
+		return f, err
+	}
+	if f.Unstored, err = recordfile.TextKinds(d.Unstored); err != nil {
 		return f, err
 	}
 	valued := map[string]bool{}

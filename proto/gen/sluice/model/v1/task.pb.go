@@ -1095,7 +1095,9 @@ type ColumnForm struct {
 	// A value such as 3.1 after the sample can show that the numbers are versions.
 	WatchOnes bool `protobuf:"varint,8,opt,name=watch_ones,json=watchOnes" json:"watch_ones,omitempty"`
 	// The same for a value such as 3.10.
-	WatchTens     bool `protobuf:"varint,9,opt,name=watch_tens,json=watchTens" json:"watch_tens,omitempty"`
+	WatchTens bool `protobuf:"varint,9,opt,name=watch_tens,json=watchTens" json:"watch_tens,omitempty"`
+	// Blank values and all words for null are null, also in quotes and in a column of text.
+	AlwaysNull    bool `protobuf:"varint,100,opt,name=always_null,json=alwaysNull" json:"always_null,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1189,6 +1191,13 @@ func (x *ColumnForm) GetWatchOnes() bool {
 func (x *ColumnForm) GetWatchTens() bool {
 	if x != nil {
 		return x.WatchTens
+	}
+	return false
+}
+
+func (x *ColumnForm) GetAlwaysNull() bool {
+	if x != nil {
+		return x.AlwaysNull
 	}
 	return false
 }
@@ -3261,7 +3270,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\tno_header\x18\x0e \x01(\bR\bnoHeader\x12 \n" +
 	"\vdate_format\x18\xd6\x03 \x01(\tR\n" +
 	"dateFormat\x12*\n" +
-	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\xfc\x01\n" +
+	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\x9d\x02\n" +
 	"\n" +
 	"ColumnForm\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\x03R\x05field\x12\x18\n" +
@@ -3275,7 +3284,9 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
 	"watch_ones\x18\b \x01(\bR\twatchOnes\x12\x1d\n" +
 	"\n" +
-	"watch_tens\x18\t \x01(\bR\twatchTens\"\x9f\x05\n" +
+	"watch_tens\x18\t \x01(\bR\twatchTens\x12\x1f\n" +
+	"\valways_null\x18d \x01(\bR\n" +
+	"alwaysNull\"\x9f\x05\n" +
 	"\vTextOptions\x12#\n" +
 	"\rcsv_delimiter\x18\x01 \x01(\tR\fcsvDelimiter\x12\x1b\n" +
 	"\tcsv_quote\x18\x02 \x01(\tR\bcsvQuote\x12\x1d\n" +
