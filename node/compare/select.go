@@ -15,9 +15,6 @@ import (
 // columns, and leaves the selection to package verify.
 func selectionsOfFirst(a *side) [][]string {
 	all := [][]string{a.Job.Select}
-	if trimmed, ok := a.Job.WithTrimmedNames(); ok {
-		all = append(all, trimmed.Select)
-	}
 	if len(a.Job.Select) > 0 && !a.Job.HasExpressions() {
 		all = append(all, nil)
 	}
@@ -33,7 +30,7 @@ func selectionsOfSecond(a, b *side) (all [][]string) {
 	}
 	all = append(all, nil)
 	isColumn := func(term string) bool { return a.planned != nil && slices.Contains(a.planned.Job.Select, term) }
-	if resolved, err := a.Job.Resolved(isColumn); err == nil && len(resolved.Select) > 0 {
+	if resolved, err := a.Job.WithSpaces(isColumn).Resolved(isColumn); err == nil && len(resolved.Select) > 0 {
 		all = append(all, resolved.Select)
 	}
 	return all

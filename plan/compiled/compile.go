@@ -32,7 +32,11 @@ func At(spec model.JobSpec, now time.Time) (Job, error) {
 			"the time of the job: write a date in place of now() or current_date")
 	}
 	spec.Where, spec.ReplaceWhere = where, replaced
-	return compile(spec), nil
+	job := compile(spec)
+	if !job.InPlace() { // such a job uses its names to choose its files, before any step knows their columns
+		job.trimNames()
+	}
+	return job, nil
 }
 
 // NotesOnTime shows the conditions in which At has fixed a time.

@@ -160,7 +160,7 @@ func TestEveryFieldOfAJobIsFilled(t *testing.T) {
 			empty = append(empty, field.Name)
 		}
 	}
-	plantest.Want(t, empty, nil, "[Partitions Once]") // they contradict other options of this job
+	plantest.Want(t, empty, nil, "[Partitions Once spaced]") // they need other options than this job has
 }
 
 func TestStoredFilesAreReadWithoutTheOptionsOfTheInput(t *testing.T) {
@@ -172,11 +172,17 @@ func TestStoredFilesAreReadWithoutTheOptionsOfTheInput(t *testing.T) {
 	}
 }
 
+func TestANameGetsItsSpaceBackOnlyWhereItWasTyped(t *testing.T) {
+	job := plantest.Job(t, "select: [id, ' v', ' w', x, ' x'], sort_within: [v]")
+	spaced := job.WithSpaces(func(name string) bool { return name == " v" })
+	plantest.Want(t, fmt.Sprintf("%q %q", spaced.Select, spaced.SortWithin), nil, `["id" " v" "w" "x" " x"] ["v"]`)
+	plantest.Want(t, fmt.Sprintf("%q", job.Select), nil, `["id" "v" "w" "x" " x"]`)
+}
+
 func TestRefiningAJobLeavesItUnchanged(t *testing.T) {
 	const options = "mode: upsert, unique_by: [id], select: [id, ' v', a as b], type: [id=int]"
 	job := plantest.Job(t, options)
-	trimmed, _ := job.WithTrimmedNames()
-	resolved, err := trimmed.Resolved(func(string) bool { return false })
+	resolved, err := job.Resolved(func(string) bool { return false })
 	plantest.Want(t, resolved.Select, err, "[id v b]")
 	typed, _ := job.WithLateType("v=double")
 	plantest.Want(t, fmt.Sprint(typed.Types, typed.GivenTypes()), nil, "[id=int v=double] [id=int]")

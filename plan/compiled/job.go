@@ -17,6 +17,8 @@ type Job struct {
 
 	// given also has what no step needs, such as the pool of the job.
 	given model.JobSpec
+	// spaced are the names in the options from which spaces were removed.
+	spaced []spacedName
 }
 
 // Origin is where the rows of a job come from.

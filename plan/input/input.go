@@ -64,17 +64,7 @@ func SurveyFor(ctx context.Context, r survey.Request, out output.Output) (*surve
 	if r.Job.From == compiled.StoredRows {
 		return storedRows(ctx, r, out)
 	}
-	s, err := newRows(ctx, r, out)
-	// --select 'a, b' names the column " b", which an input can have. If the job is refused, the spaces are taken for
-	// those that people type after commas.
-	if trimmed, ok := r.Job.WithTrimmedNames(); ok && err != nil &&
-		model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser {
-		r.Job = trimmed
-		if s, err := newRows(ctx, r, out); err == nil {
-			return s, nil
-		}
-	}
-	return s, err
+	return newRows(ctx, r, out)
 }
 
 // List is the first half of Survey for a job without an output. The caller can look at the files, and complete the

@@ -129,7 +129,7 @@ func (d *tableFiles) choose(ctx context.Context, where string) ([]*table.File, e
 		return nil, err
 	}
 	planned := new(*d.survey.Table)
-	if len(planned.Added) == 0 && !reflect.DeepEqual(now.Fields, planned.Snapshot.Fields) {
+	if !planned.Defined && !reflect.DeepEqual(now.Fields, planned.Snapshot.Fields) {
 		return nil, model.Failf(model.ReasonConflict, "%w: %s has other columns now: run the job again", errReplaced,
 			d.described.Dir)
 	}

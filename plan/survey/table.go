@@ -18,6 +18,8 @@ type Table struct {
 	RewrittenFields []table.Field
 	// Added are the columns that the job adds to the table; all if it creates the table.
 	Added []string
+	// Defined states that the job creates the table, or adds columns or nested fields to it.
+	Defined bool
 	// Sorted reports that the job sorts by the order of the table. Orders has the direction of each sort column.
 	Sorted bool
 	Orders []model.SortOrder

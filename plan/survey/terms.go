@@ -28,13 +28,14 @@ type resolution struct {
 
 // resolved returns the job with its terms resolved, as far as they are known.
 func (v *surveyor) resolved() (compiled.Job, error) {
-	job, err := v.Job.Resolved(func(name string) bool { // the columns that a query reads are no terms
-		d := v.Output.Dataset
+	d := v.Output.Dataset
+	given := v.Job.WithSpaces(func(name string) bool { return v.terms.columns[name] })
+	job, err := given.Resolved(func(name string) bool { // the columns that a query reads are no terms
 		isPlain := model.FieldName(name) != "" && !slices.Contains(v.terms.fields, name)
 		return isPlain || v.terms.columns[name] || v.Purpose == schemas.ForQuery || (d != nil && d.Column(name) != nil)
 	})
 	if err != nil && v.terms.columns == nil {
-		job, err = v.Job.Resolved(func(string) bool { return true })
+		job, err = given.Resolved(func(string) bool { return true })
 	}
 	if err == nil && v.terms.loose != nil {
 		job = job.WithRenames(v.terms.loose)
@@ -52,9 +53,7 @@ func (v *surveyor) confirmTerms(r *reading) (compiled.Job, error) {
 		v.terms.columns = lists.Set(lists.Of(columns, job.Renames().Stored))
 		v.terms.fields = lists.Filter(v.Job.Select, func(term string) bool { return v.isField(r, term) })
 		right, err := v.resolved()
-		same := slices.Equal(right.Select, job.Select) && slices.Equal(right.Renames(), job.Renames()) &&
-			slices.Equal(right.SortWithin, job.SortWithin) && slices.Equal(right.RangeBy, job.RangeBy)
-		if err != nil || !same {
+		if err != nil || !right.HasNamesOf(&job) || !slices.Equal(right.Renames(), job.Renames()) {
 			return job, cmp.Or(err, errRestart)
 		}
 	}

@@ -100,7 +100,7 @@ func Survey(ctx context.Context, fsys vfs.FS, job compiled.Job, in tableformat.I
 			return nil, err
 		}
 		if n.output.Dataset != nil {
-			if err := n.output.Dataset.CheckPartitionBy(job.PartitionBy); err != nil {
+			if err := n.output.Dataset.CheckPartitionBy(n.job.PartitionBy); err != nil {
 				return nil, err
 			}
 		}

@@ -29,6 +29,9 @@ func (n *source) checkPartitioner(ctx context.Context) error {
 	if err := n.lookAtOutput(ctx); err != nil || n.output.Dataset == nil {
 		return err
 	}
+	if own = partitionerOf(&n.job); last.Partitioner == own { // the output can have a column with a space in its name
+		return nil
+	}
 	ofLastJob := func(f parquet.Found) bool { return strings.Contains(f.RelPath, last.UUID) }
 	if n.output.Dataset.CheckPartitions(model.DirectoryColumns(n.job.PartitionBy)) == nil &&
 		!slices.ContainsFunc(n.output.Dataset.Files, ofLastJob) {

@@ -9,6 +9,7 @@ import (
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -77,7 +78,7 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, m
 	if old, err = without(old, computed); err != nil {
 		return nil, nil, err
 	}
-	return merged, append(d.notesOnColumns(old, files), notes...), nil
+	return merged, append(d.notesOnColumns(old, files, newFields(old, merged)), notes...), nil
 }
 
 // Rewritten returns the data set for a job that writes all of its files again, so that none lacks a new column.
@@ -268,9 +269,9 @@ func textColumns(old, job *schema.Schema) (*schema.Schema, error) {
 }
 
 // notesOnColumns returns notes about the columns that only the job or only the data set has, and about columns that had
-// no nulls and can now have some.
-func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
-	dir, format := d.Dir, d.Format
+// no nulls and can now have some. fields are the new fields of old columns.
+func (d *DataSet) notesOnColumns(old, job *schema.Schema, fields []string) model.Notes {
+	dir := d.Dir
 	added := lists.Filter(parquet.ColumnNames(job), func(name string) bool { return indexOf(old, name) < 0 })
 	var missing, nullable []string
 	for _, n := range unify.Fields(old) {
@@ -285,11 +286,13 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
 	}
 	var notes model.Notes
 	if len(added) > 0 && !d.rewritten {
-		notes = append(notes, noteOnAdded(dir, format, added))
+		notes = append(notes, d.noteOnAdded(nameColumns(added), "return null for their rows"))
 	}
-	if len(missing) > 0 && !d.HasDeletes {
-		notes = append(notes, model.CodeColumnsDiffer.Notef(
-			"the input lacks %s of %s, so the new rows get null there", nameColumns(missing), dir))
+	if len(fields) > 0 && !d.rewritten {
+		notes = append(notes, d.noteOnAdded(named("field", fields), "leave out new fields"))
+	}
+	if !d.HasDeletes {
+		notes = append(notes, d.NotesOnLacked(missing)...)
 	}
 	if len(nullable) > 0 {
 		notes = append(notes,
@@ -299,24 +302,52 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema) model.Notes {
 	return notes
 }
 
-// noteOnAdded returns the note on new columns, with the command that adds them to the older files, if there is one.
-func noteOnAdded(dir string, format model.Format, columns []string) model.Note {
+// NotesOnLacked returns the note on columns of the data set that the input lacks, if there are any.
+func (d *DataSet) NotesOnLacked(columns []string) model.Notes {
+	if len(columns) == 0 {
+		return nil
+	}
+	return model.Notes{model.CodeColumnsDiffer.Notef(
+		"the input lacks %s of %s, so the new rows get null there", nameColumns(columns), d.Dir)}
+}
+
+// newFields returns the paths of the fields, at any depth, that the nested columns of old get in merged.
+func newFields(old, merged *schema.Schema) (paths []string) {
+	had := lists.Set(lists.Of(parquet.Leaves(old), description.Path))
+	for leaf, c := range parquet.Leaves(merged) {
+		column := merged.ColumnRoot(leaf)
+		i := old.Root().FieldIndexByName(column.Name())
+		if i < 0 || old.Root().Field(i).Type() != schema.Group || had[description.Path(c)] {
+			continue
+		}
+		if parquet.CompareButNulls(old.Root().Field(i), column) != nil { // as `sluice status` compares files
+			paths = append(paths, description.Path(c))
+		}
+	}
+	return paths
+}
+
+// noteOnAdded returns the note on new columns or fields, with the command that adds them to the older files, if there
+// is one. effect is what readers do without an option.
+func (d *DataSet) noteOnAdded(added, effect string) model.Note {
 	note := model.CodeColumnsDiffer.Notef(
-		"%s gets the new %s, which its older files lack: readers return null for their rows, or need an option such as "+
-			"DuckDB's union_by_name",
-		dir, nameColumns(columns))
-	if format == model.FormatParquet {
-		note.Command = "sluice compact --unify " + quote.Word(dir)
+		"%s gets the new %s, which its older files lack: readers %s, or need an option such as DuckDB's union_by_name",
+		d.Dir, added, effect)
+	if d.Format == model.FormatParquet {
+		note.Command = "sluice compact --unify " + quote.Word(d.Dir)
 		note.Text += "; `" + note.Command + "` rewrites the older files with all columns"
 	}
 	return note
 }
 
-func nameColumns(names []string) string {
+func nameColumns(names []string) string { return named("column", names) }
+
+// named returns some names after the word for their kind.
+func named(kind string, names []string) string {
 	if len(names) == 1 {
-		return "column " + names[0]
+		return kind + " " + names[0]
 	}
-	return "columns " + model.NameSome(names)
+	return kind + "s " + model.NameSome(names)
 }
 
 // without returns a schema without some columns. Columns that it does not have are ignored.

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/existing"
@@ -36,6 +37,7 @@ type Columns struct {
 	marked      bool                 // the input has a column that marks deletes
 	misspelled  *Misspelling         // see Schema.Misspelled
 	lacking     []string             // the columns that the options name and the input lacks; they are null
+	unseen      []string             // the selected fields that no row has, although the input is read with them
 	replacing   []string             // the TimeParts that replace one of hidden
 	directories []existing.Partition // how each partition column fits the directories of the dataset
 	notes       model.Notes
@@ -44,6 +46,14 @@ type Columns struct {
 // Lacks reports whether a column of Schema is only there because an option names it. The options include the types that
 // the dataset has stored.
 func (c *Columns) Lacks(name string) bool { return slices.Contains(c.lacking, name) }
+
+// selectedNulls returns the columns that the job selects, and that are null because the input lacks them.
+func (c *Columns) selectedNulls(job *compiled.Job) []string {
+	if job.DeleteWhere != "" { // deletes may lack any column, and the survey checks the other rows
+		return nil
+	}
+	return lists.Filter(job.Select, func(name string) bool { return c.Lacks(name) || slices.Contains(c.unseen, name) })
+}
 
 // HasDeletes reports whether rows of the input can be deletes.
 func (c *Columns) HasDeletes() bool { return c.marked }
@@ -67,8 +77,8 @@ func Join(o Options, in *footers.Input) (*Columns, error) {
 	b := &builder{Options: o, out: Columns{Input: new(*in), Schema: merged, Declared: declarations,
 		notes: slices.Concat(notes, adopted)}}
 	for _, apply := range []func() error{
-		b.checkFileNameColumn, b.printVariants, b.addFields, b.addKnown, b.addTimeParts, b.addDirectories,
-		b.applyGivenTypes, b.recordTimes, b.selectColumns, b.hideReplaced, b.fitDirectories,
+		b.checkFileNameColumn, b.printVariants, b.addFields, b.addKnown, b.addComparedFields, b.addTimeParts,
+		b.addDirectories, b.applyGivenTypes, b.recordTimes, b.selectColumns, b.hideReplaced, b.fitDirectories,
 	} {
 		if err := apply(); err != nil {
 			return nil, err

@@ -118,6 +118,7 @@ func (c *completion) takeFit(fit *Fit) error {
 	if d := fit.Dataset; d != nil {
 		c.out.Derived = slices.Concat(d.Computed(c.out.Columns, fit.Schema), c.own.replacing)
 		c.out.Notes = append(c.out.Notes, d.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.own.lacking))...)
+		c.out.Notes = append(c.out.Notes, d.NotesOnLacked(c.own.selectedNulls(c.Job))...)
 	}
 	if fit.Table != nil {
 		c.out.Derived = fit.Table.Derived

@@ -53,7 +53,9 @@ func (t *target) newTable(ctx context.Context, job *compiled.Job,
 		return d, err
 	}
 	var p model.Partitioning
-	for _, text := range partitionBy {
+	typed := t.given
+	typed.PartitionBy = partitionBy
+	for _, text := range typed.WithSpaces(func(name string) bool { return has(columns, name) }).PartitionBy {
 		by := parsePartitionBy(text, d.Fields)
 		_, err := parquet.Field(columns, by.Column)
 		if err != nil && strings.Contains(by.Column, "(") {

@@ -46,6 +46,9 @@ type target struct {
 
 // Request returns the request with which survey.Run plans a job that writes a table.
 func Request(r survey.Request, o Output) (survey.Request, error) {
+	if o.Base != nil {
+		r.Job = r.Job.WithSpaces(func(name string) bool { return table.FieldNamed(o.Base.Fields, name) != nil })
+	}
 	t := &target{Output: o, fs: r.FS, given: r.Job, purpose: r.Purpose, partitionBy: r.Job.PartitionBy,
 		tableParts: r.TableParts}
 	if err := t.checkOptions(&r.Job); err != nil {
@@ -126,7 +129,8 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	if err := t.checkLayout(o.Job, fit.Table); err != nil {
 		return nil, nil, err
 	}
-	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table), Added: t.addedColumns(snapshot)}
+	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table), Added: t.addedColumns(snapshot),
+		Defined: snapshot != t.Base}
 	if t.Format == model.TableDelta {
 		out.Opened = t.Table
 	}
