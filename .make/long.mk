@@ -43,6 +43,7 @@ sweep-clouds: build test-modules tool-duckdb test/azurite/node_modules/.installe
 FEEDS ?= 2000
 
 # A process gets 100 feeds, because cobra keeps the flags of each command line until the process ends.
+# The feeds with options go to a directory, and the first fifth of them also to each table format.
 .PHONY: sim-feeds
 sim-feeds: ## Divide FEEDS (2000) random feeds among jobs, and compare each dataset with that of one job
 	go test -c -o $(BIN)/feeds.test ./cmd/sluice

@@ -173,12 +173,15 @@ func (f *feed) content(file *feedFile) ([]byte, error) {
 	return file.parquet()
 }
 
+// quotedEmpty is how programs that quote every field write null.
+const quotedEmpty = `""`
+
 func (file *feedFile) csv() string {
 	lines := make([][]string, 1+file.numRows)
 	for _, c := range file.columns {
 		lines[0] = append(lines[0], c.name)
 		for row, v := range c.cells {
-			if strings.ContainsAny(v.text, `"`+file.locale.delimiter) {
+			if v.text != quotedEmpty && strings.ContainsAny(v.text, `"`+file.locale.delimiter) {
 				v.text = `"` + strings.ReplaceAll(v.text, `"`, `""`) + `"`
 			}
 			lines[1+row] = append(lines[1+row], v.text)

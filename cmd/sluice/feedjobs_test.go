@@ -33,6 +33,7 @@ type feedRun struct {
 	script []string       // the commands so far, and their results
 	landed []string       // the files in the landing zones
 	notes  []string       // of the last job
+	wrote  bool           // whether that job has written rows
 
 	// changing states that partitions are removed, and that landed files change. All jobs are then of one kind.
 	changing   bool
@@ -174,7 +175,7 @@ func (r *feedRun) job(args []string) (why string) {
 	}
 	receipt := decode[model.Receipt](r.T, res.stdout)
 	r.record("  %d rows", receipt.RowsOut)
-	r.notes = receipt.Notes
+	r.notes, r.wrote = receipt.Notes, receipt.RowsOut > 0
 	for _, note := range receipt.Notes {
 		r.record("  note: %s", note)
 		if strings.HasSuffix(note, "they are not changed") {
