@@ -11,15 +11,15 @@ import (
 )
 
 // land writes a file that has been unchanged for some hours. With 0 it still settles for a job with --settle 1h.
-func (s *scene) land(file string, hours time.Duration, content string) {
+func (s *scene) land(file string, hours int, content string) {
 	s.Helper()
 	s.write(file, content)
 	s.age(file, hours)
 }
 
-func (s *scene) age(file string, hours time.Duration) {
+func (s *scene) age(file string, hours int) {
 	s.Helper()
-	at := time.Now().Add(-hours * time.Hour)
+	at := time.Now().Add(-time.Duration(hours) * time.Hour)
 	s.check(os.Chtimes(file, at, at))
 }
 
