@@ -134,7 +134,7 @@ func (r *quietRun) loadToday() bool {
 		why := r.job(slices.Concat(args, r.to("mart"), r.quietFeed.options(), slices.Concat(advised...)))
 		if why == "" {
 			earlier := r.loaded
-			if r.wrote || len(r.loaded) > 0 || !r.quietFeed.upserts { // an upsert without rows creates no output
+			if r.wrote || len(r.loaded) > 0 || r.collects || !r.quietFeed.upserts { // other jobs create no output
 				r.loaded = append(r.loaded, r.today...)
 			}
 			r.today = nil
@@ -147,6 +147,9 @@ func (r *quietRun) loadToday() bool {
 		case isUnknownName.MatchString(why):
 			r.counts["postponed files"]++
 			return true
+		case confirmsText.MatchString(why):
+			r.stateType(strings.Replace(confirmsText.FindStringSubmatch(why)[1], "age", "user", 1), why)
+			return false
 		case strings.Contains(why, "an upsert replaces whole rows"):
 			advised = r.follow(advised, why)
 		default:
@@ -159,6 +162,9 @@ func (r *quietRun) loadToday() bool {
 // isUnknownName matches the refusals of a column or field that neither the input nor the output has.
 var isUnknownName = regexp.MustCompile(`has no (column|field) "|is not a struct`)
 
+// confirmsText matches the advice for a lacked column that is text only because its days have been quiet.
+var confirmsText = regexp.MustCompile(`null there with .*--type (?:my_)?(price|quantity|seen|paid|age)=string`)
+
 // quietColumnIn returns the column that makes a refusal true.
 func (r *quietRun) quietColumnIn(why string) string {
 	f := r.quietFeed
@@ -167,8 +173,8 @@ func (r *quietRun) quietColumnIn(why string) string {
 		isTrue := len(r.loaded) > 0 && f.isQuiet(column, r.storedDays(column)...) // the output's type was a guess
 		switch {
 		case isUnknownName.MatchString(why):
-			// A table does not record the columns that only a filter has read.
-			isTrue = quietToday && (f.isQuiet(column, r.loaded...) || (r.output != "directory" && f.onlyFilters(column)))
+			// A table does not record the columns that its jobs have read without writing them.
+			isTrue = quietToday && (f.isQuiet(column, r.loaded...) || (r.output != "directory" && !f.writes(column)))
 		case strings.Contains(why, "an upsert replaces whole rows"):
 			isTrue = quietToday
 		}

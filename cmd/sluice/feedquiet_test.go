@@ -210,6 +210,9 @@ func (f *quietFeed) drawSelection(r *rand.Rand) {
 		f.terms = append(f.terms, selectTerm{f.mark, f.mark})
 	}
 	f.selection = strings.Join(typed, oneOf(r, ",", ", ", ", "))
+	if strings.Contains(f.selection, "user.") && r.IntN(2) == 0 { // as in 'id, user.name', only fields follow a space
+		f.selection = strings.ReplaceAll(strings.Join(typed, ","), ",user.", ", user.")
+	}
 }
 
 // nameOf returns the name that the options have for a column of the input.
@@ -225,10 +228,9 @@ func (f *quietFeed) isQuiet(column string, files ...*feedFile) bool {
 	return !slices.ContainsFunc(files, func(file *feedFile) bool { return !slices.Contains(f.quiet[column], file) })
 }
 
-// onlyFilters reports whether the filter reads a column that is not written.
-func (f *quietFeed) onlyFilters(column string) bool {
-	return strings.HasPrefix(f.where.column, column) &&
-		!slices.ContainsFunc(f.terms, func(t selectTerm) bool { return t.from == column })
+// writes reports whether the output gets a column as a whole.
+func (f *quietFeed) writes(column string) bool {
+	return slices.ContainsFunc(f.terms, func(t selectTerm) bool { return t.from == column })
 }
 
 // options returns the options of all jobs, apart from those for the output and the mode.

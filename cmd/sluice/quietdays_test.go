@@ -125,6 +125,15 @@ func TestAComparedFieldThatTheInputLacksIsNull(t *testing.T) {
 	s.wantCSV("mart", "2")
 }
 
+func TestAColumnWithOnlyTheNullOfADumpGetsTheTypeOfItsFirstValues(t *testing.T) {
+	s := newScene(t, "", "")
+	for _, row := range []string{`1,\N`, "2,5"} {
+		s.write("in.csv", "id,size\n"+row+"\n")
+		s.must("repartition in.csv --out mart --mode append")
+	}
+	s.wantCSV("mart --where 'size < 10'", "2,5")
+}
+
 func TestAnUpsertAddsANestedFieldToATable(t *testing.T) {
 	s := newScene(t, "", "")
 	for _, user := range []string{`{"name":"Ann"}`, `{"name":"Ann","age":40}`} {
@@ -142,4 +151,7 @@ func TestANewNestedFieldIsNoted(t *testing.T) {
 	s.write("in.json", `{"id":2,"payload":{"coupon":"SPRING","items":[{"n":1,"price":2}]}}`)
 	s.wantNotes(job, "the new fields ...payload.coupon...payload.items.price...sluice compact --unify")
 	s.wantNotes(job)
+	for range 2 {
+		s.wantNotes("repartition in.json --out lines --format ndjson --mode append")
+	}
 }

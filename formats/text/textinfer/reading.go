@@ -277,7 +277,10 @@ func (r *Reading) resolve(f *File, t *Texts, q question, alwaysNull bool) (out R
 			h.True, h.False = s.True, s.False
 		}
 	}
-	if t.onlyNulls() && !h.Typed && want == 0 && !slices.Equal(t.nulls, []string{`\N`}) {
+	if t.onlyNulls() && want == 0 && slices.Equal(t.nulls, []string{`\N`}) {
+		h.Typed = true // the word is null in a column of text, too, so the column has no value yet
+	}
+	if t.onlyNulls() && !h.Typed && want == 0 {
 		h.Open = true
 		q.fit = nil
 		r.record(q, answer{basis: model.BasisOpen})

@@ -317,10 +317,13 @@ func newFields(old, merged *schema.Schema) (paths []string) {
 	for leaf, c := range parquet.Leaves(merged) {
 		column := merged.ColumnRoot(leaf)
 		i := old.Root().FieldIndexByName(column.Name())
-		if i < 0 || old.Root().Field(i).Type() != schema.Group || had[description.Path(c)] {
+		if i < 0 || had[description.Path(c)] {
 			continue
 		}
-		if parquet.CompareButNulls(old.Root().Field(i), column) != nil { // as `sluice status` compares files
+		// A job from JSON to JSON copies a nested column as one value. The comparison is that of `sluice status`.
+		before := old.Root().Field(i)
+		nested := before.Type() == schema.Group && column.Type() == schema.Group
+		if nested && parquet.CompareButNulls(before, column) != nil {
 			paths = append(paths, description.Path(c))
 		}
 	}
