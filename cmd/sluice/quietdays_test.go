@@ -134,6 +134,14 @@ func TestAColumnWithOnlyTheNullOfADumpGetsTheTypeOfItsFirstValues(t *testing.T) 
 	s.wantCSV("mart --where 'size < 10'", "2,5")
 }
 
+func TestWholePricesAreWidenedForADecimalComma(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("1.csv", "id;price\n1;9\n")
+	s.write("2.csv", "id;price\n2;9,25\n")
+	s.must("repartition 1.csv --out mart")
+	s.refused("repartition 2.csv --out mart --mode append", exitFailed, "use --widen to change the column")
+}
+
 func TestAnUpsertAddsANestedFieldToATable(t *testing.T) {
 	s := newScene(t, "", "")
 	for _, user := range []string{`{"name":"Ann"}`, `{"name":"Ann","age":40}`} {

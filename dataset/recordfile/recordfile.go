@@ -155,6 +155,7 @@ type Reader struct {
 	fixed    []string                        // columns whose type the user has set
 	fields   []int                           // by leaf
 	unit     func(path string) time.Duration // see formats.Options
+	forms    []model.ColumnForm              // of a CSV file
 	// newColumns are those of model.JobConf.
 	newColumns []string
 	// inferRange returns the columns of all records in the range; nil unless the file is JSON.
@@ -179,7 +180,8 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 		sc = nil // the file is read with its own types; the lane converts them to the schema's
 	}
 	out := &Reader{file: f, lane: lane, length: r.Length, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
-		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable}
+		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable,
+		forms: o.CSV.With(o.Dialect).Columns}
 	if o.Restarts {
 		o.Learns = func(bad *record.BadRecord) bool { return out.learns(bad, o.Types) }
 	}

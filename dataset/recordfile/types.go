@@ -153,10 +153,23 @@ func (r *Reader) widerColumn(column arrow.Field, bad *record.BadRecord) string {
 	if column.Name != bad.Column {
 		return r.lateType(bad, widerLeaf)
 	}
-	if wider := widerType(column.Type, bad); wider != nil {
+	if wider := widerType(column.Type, r.withPlainNumber(bad)); wider != nil {
 		return column.Name + "=" + sqltype.Name(wider)
 	}
 	return ""
+}
+
+// withPlainNumber returns a bad value with 9.25 in place of 9,25, if its column is known to have numbers of that form.
+func (r *Reader) withPlainNumber(bad *record.BadRecord) *record.BadRecord {
+	i := slices.IndexFunc(r.forms, func(f model.ColumnForm) bool { return f.Field == bad.Field-1 && f.Decimal != "" })
+	if i < 0 {
+		return bad
+	}
+	plain := *bad
+	if text, ok := textvalue.PlainNumber(nil, []byte(bad.Text), r.forms[i].Decimal[0]); ok {
+		plain.Text = string(text)
+	}
+	return &plain
 }
 
 // needsType adds the type that a column needs to the error of a value which does not fit the type of the sample.
