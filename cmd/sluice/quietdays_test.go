@@ -142,6 +142,18 @@ func TestWholePricesAreWidenedForADecimalComma(t *testing.T) {
 	s.refused("repartition 2.csv --out mart --mode append", exitFailed, "use --widen to change the column")
 }
 
+func TestAFilterOnAStoredColumnThatTheInputLacksMovesNoValue(t *testing.T) {
+	for _, format := range []string{"parquet", "delta"} {
+		s := newScene(t, "", "")
+		for _, text := range []string{"id,price,size,secret\n1,,7,x\n", "id,size,secret\n2,8,y\n"} {
+			s.write("in.csv", text)
+			s.must("repartition in.csv --out mart --mode append --select '* exclude (secret)' --where 'price is null' " +
+				"--type price=bigint --format " + format)
+		}
+		s.wantCSV("mart", "1,,7", "2,,8")
+	}
+}
+
 func TestAnUpsertAddsANestedFieldToATable(t *testing.T) {
 	s := newScene(t, "", "")
 	for _, user := range []string{`{"name":"Ann"}`, `{"name":"Ann","age":40}`} {

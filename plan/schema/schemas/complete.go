@@ -138,6 +138,10 @@ func (c *completion) takeFit(fit *Fit) error {
 	if c.out.reading == nil {
 		return nil
 	}
+	// The output's column serves a condition on a column that the input lacks. Tasks drop hidden columns by their names.
+	c.out.Hidden = slices.DeleteFunc(slices.Clone(c.out.Hidden), func(name string) bool {
+		return c.own.Lacks(name) && fit.Schema.Root().FieldIndexByName(name) >= 0
+	})
 	if len(c.out.Hidden) == 0 {
 		c.out.reading = fit.Schema
 		return nil
