@@ -94,3 +94,15 @@ func TestAColumnWithoutATypeIsComparedWithAnything(t *testing.T) {
 		checkValue(t, sc, where, nil, false)
 	}
 }
+
+func TestATextEqualsTheBooleanThatItSpells(t *testing.T) {
+	sc := columnX(schema.StringLogicalType{}, parquet.Types.ByteArray, -1)
+	for text, want := range map[string]bool{"t": true, "True": true, "Y": true, "f": false, "FALSE": false, "no": false} {
+		checkValue(t, sc, "x", []byte(text), want)
+		checkValue(t, sc, "x = true", []byte(text), want)
+		checkValue(t, sc, "x <> false", []byte(text), want)
+		checkValue(t, sc, "x = false", []byte(text), !want)
+		checkValue(t, sc, "x = 'true'", []byte(text), false)
+	}
+	checkValue(t, sc, "x in (true, false)", []byte("tea"), false)
+}

@@ -123,6 +123,13 @@ func errNoLeaf(sc *schema.Schema, path []string) error {
 		"for example a.b, or filter by a list with `sluice query`", strings.Join(path, "."))
 }
 
+// booleanWords are the texts that equal true and false, as in Spark's cast. A CSV file with only t or only f has a
+// column of text, and a condition has to select the same rows there as in a file with both.
+var booleanWords = map[string][]string{
+	"true":  strings.Fields("true True TRUE t T yes Yes YES y Y 1"),
+	"false": strings.Fields("false False FALSE f F no No NO n N 0"),
+}
+
 // addValues gives a test the values of a node, whose column has a name.
 func (f *Filter) addValues(t *test, n *node, name string) error {
 	l, col := t.leaf, t.leaf.Column()
@@ -139,6 +146,10 @@ func (f *Filter) addValues(t *test, n *node, name string) error {
 			t.keys, t.dates = append(t.keys, key), isText(col)
 		case isNumber && value.number && isText(col):
 			t.numbers = append(t.numbers, x)
+		case value.isBool && n.op == "=" && isText(col):
+			for _, word := range booleanWords[value.text] {
+				t.keys = append(t.keys, l.AppendKey(nil, []byte(word), true))
+			}
 		case isNumber && l.IsNumber():
 			t.keys = append(t.keys, keyOfNumber(l, x, strings.TrimSpace(value.text)))
 		default:

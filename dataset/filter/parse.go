@@ -291,7 +291,7 @@ func (p *parser) comparison() *node {
 	case negative:
 		p.fail("IN, BETWEEN or LIKE is expected")
 	}
-	return compare(path, "=", literal{text: "true"}) // a boolean column alone is a condition
+	return compare(path, "=", literal{text: "true", isBool: true}) // a boolean column alone is a condition
 }
 
 func negate(n *node, negative bool) *node {
@@ -306,6 +306,7 @@ type literal struct {
 	text   string
 	number bool // without quotes
 	isTime bool // a value of FixTimes
+	isBool bool // true or false without quotes
 }
 
 func compare(path []string, op string, value literal) *node {
@@ -378,14 +379,15 @@ func (p *parser) value() literal {
 			p.fail("a date or a time needs single quotes around it")
 		}
 	}
-	if p.next.kind == tokenWord {
+	isBool := p.next.kind == tokenWord
+	if isBool {
 		text = strings.ToLower(text)
 		if text == "null" {
 			p.fail("a comparison with NULL is never true, use IS NULL:")
 		}
 	}
 	p.advance()
-	return literal{text: text, number: number}
+	return literal{text: text, number: number, isBool: isBool}
 }
 
 func (p *parser) column() []string {
