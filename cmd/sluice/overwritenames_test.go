@@ -115,3 +115,17 @@ func TestAnOverwriteByValueRemovesNoFileOfAProject(t *testing.T) {
 	s.must(job)
 	s.wantIDs("lands/*.csv", "1", "2")
 }
+
+func TestAnOverwriteWarnsIfOtherInputsHaveOtherTypes(t *testing.T) {
+	s := newScene(t, "", "")
+	const job, warning = " --out archive --file-name '{input}.parquet' --mode overwrite", "INT64 in day1.parquet"
+	s.write("day1.csv", "id,price\n1,10\n")
+	s.write("day2.csv", "id,price\n2,9.99\n")
+	s.write("shops.csv", "id,city\nnorth,Graz\n")
+	s.must("repartition day1.csv" + job)
+	s.wantSaid(s.must("repartition shops.csv"+job), "warning", false)
+	s.wantSaid(s.must("repartition day2.csv --dry-run"+job), warning, true)
+	s.wantSaid(s.must("repartition day2.csv"+job), warning, true)
+	s.wantSaid(s.must("repartition day1.csv --type price=double"+job), "warning", false)
+	s.wantSaid(s.must("repartition day1.csv day2.csv"+job), "warning", false)
+}
