@@ -51,3 +51,11 @@ func TestACompactionRemovesTheMadeUpPartition(t *testing.T) {
 		s.wantSaid(s.must(job), "shop=empty", false)
 	}
 }
+
+func TestACompactionWarnsIfAnotherSubsetLosesItsName(t *testing.T) {
+	s := newScene(t, "", "")
+	for i, name := range []string{"train-0", "train-1", "dev-0", "dev-1"} {
+		s.asParquet("data/"+name+".parquet", fmt.Sprintf("id\n%d\n", i))
+	}
+	s.wantWarning("compact data", "such as dev-0.parquet, are merged", true)
+}

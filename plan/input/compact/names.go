@@ -59,7 +59,7 @@ func dataNames(dir string, names []string, own nameShape) (data []string) {
 }
 
 // findDataNames returns the RelPath of the files whose names are data, in the directories with several files. With
-// bySubset, names are compared only with those of their subset, whose word a merge keeps.
+// bySubset, the names of a subset are compared only with each other, because a merge keeps their word.
 func findDataNames(found []parquet.Found, job *compiled.Job, bySubset bool) map[string]bool {
 	type group struct{ dir, subset string }
 	groups := map[group][]string{}
@@ -67,11 +67,10 @@ func findDataNames(found []parquet.Found, job *compiled.Job, bySubset bool) map[
 	for _, f := range found {
 		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !scope.IsDocument(f) {
 			dir, name := path.Split(f.RelPath)
-			g := group{dir: dir}
-			if bySubset {
-				g.subset = subsetOf(name)
+			groups[group{dir: dir}] = append(groups[group{dir: dir}], name)
+			if g := (group{dir, subsetOf(name)}); bySubset && g.subset != "" {
+				groups[g] = append(groups[g], name)
 			}
-			groups[g] = append(groups[g], name)
 			fullPaths[dir] = path.Dir(f.Path)
 		}
 	}
@@ -82,7 +81,9 @@ func findDataNames(found []parquet.Found, job *compiled.Job, bySubset bool) map[
 			continue
 		}
 		for _, name := range dataNames(fullPaths[g.dir], names, own) {
-			named[g.dir+name] = true
+			if !bySubset || subsetOf(name) == g.subset {
+				named[g.dir+name] = true
+			}
 		}
 	}
 	return named
