@@ -26,7 +26,7 @@ func (j *Job) trimNames() {
 		*list = slices.Clone(typed)
 		for i, name := range typed {
 			if trimmed := strings.TrimSpace(name); trimmed != name && trimmed != "" && count[trimmed] == 1 {
-				(*list)[i], j.spaced = trimmed, append(j.spaced, spacedName{option, name})
+				(*list)[i], j.spaced = trimmed, append(j.spaced, spacedName{option, i, name})
 			}
 		}
 	}
@@ -34,12 +34,23 @@ func (j *Job) trimNames() {
 
 // spacedName is a name as it was typed in one of nameLists.
 type spacedName struct {
-	option int
-	typed  string
+	option, position int
+	typed            string
 }
 
 // HasTrimmedNames reports whether the job was given names with spaces around them.
 func (j *Job) HasTrimmedNames() bool { return len(j.spaced) > 0 }
+
+// FirstSpacedNames returns the names with spaces that begin a list. No comma explains these spaces, so they may be
+// meant for a header that has them, and from which a reader would otherwise remove them.
+func (j *Job) FirstSpacedNames() (names []string) {
+	for _, s := range j.spaced {
+		if s.position == 0 {
+			names = append(names, s.typed)
+		}
+	}
+	return names
+}
 
 // WithSpaces returns the job with the spaces that were typed around a name, wherever a column has these spaces.
 func (j Job) WithSpaces(isColumn func(name string) bool) Job {

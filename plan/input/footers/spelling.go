@@ -145,7 +145,7 @@ func (r *recordReader) knownColumns(given *schema.Schema) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	names = slices.Concat(names, r.Job.Select, r.Job.BloomFilter)
+	names = slices.Concat(names, r.Job.Select, r.Job.BloomFilter, r.Job.FirstSpacedNames())
 	for _, renamed := range r.Job.Renames() {
 		names = append(names, renamed.From, renamed.To)
 	}
