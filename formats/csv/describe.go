@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -192,7 +193,7 @@ func (s *sample) columnWords() (w []string) {
 		case c.True != "":
 			add("booleans as "+c.True+"/"+c.False, name, "--csv-boolean")
 		}
-		for _, n := range c.Null {
+		for _, n := range lists.Without(c.Null, s.dialect.Null) { // those of the whole file have their own words
 			add(fmt.Sprintf("%q is read as null", n), name, "--csv-null")
 		}
 	}
