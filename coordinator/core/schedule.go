@@ -219,7 +219,8 @@ func (c *Core) advanceSchedule(s *schedule) {
 		c.append(Entry{ScheduleEnded: &ScheduleEnded{Schedule: s.ID}})
 		return
 	}
-	uuid := derivedUUID(s.UUID, strconv.FormatInt(s.Begun, 10))
+	// The UUID names the files of the run. After a backup is restored, the number repeats, but the time does not.
+	uuid := derivedUUID(s.UUID, strconv.FormatInt(s.Begun, 10)+" "+strconv.FormatInt(c.now.UnixNano(), 10))
 	id := model.JobID(c.now.Format("20060102-150405") + "-" + uuid[:8]) // the form of all ids
 	for c.jobs[id] != nil || c.schedule(id) != nil {
 		id += "0"

@@ -215,3 +215,17 @@ func TestSchedulesNeedTheirVersionUntilTheyEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestARunAfterARestoreReplacesNoFileOfAnEarlierOne(t *testing.T) {
+	var uuids [2]string
+	for i := range uuids { // both coordinators continue the same journal, the second one a day later
+		e := newEnv(t, Config{})
+		e.nothingNew(among[PlanJob](t, e.handle(Submit{Job: "s", UUID: "u", Spec: every("5m")})))
+		e.now = e.now.Add(time.Duration(i) * 24 * time.Hour)
+		e.restart()
+		uuids[i] = e.nextRun(t).UUID
+	}
+	if uuids[0] == uuids[1] {
+		t.Errorf("both runs name their files with %s", uuids[0])
+	}
+}
