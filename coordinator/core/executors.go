@@ -492,7 +492,7 @@ func (c *Core) Executors() []model.ExecutorStatus {
 			ScratchFree: x.scratch.Free, ScratchSize: x.scratch.Size, ScratchShare: x.share, Why: x.why,
 		}
 		if x.alive {
-			s.Why = cmp.Or(c.whyTroubled(x), x.whyHung())
+			s.Why = cmp.Or(c.whyTroubled(x), x.whyHung(), x.whyOutdated())
 		}
 		out = append(out, s)
 	}

@@ -115,6 +115,14 @@ func (c *Core) unfitExecutors(lack scheduler.Programs) string {
 		"give all processes the same version of sluice"
 }
 
+// whyOutdated names an executor that gets no new job. Next to newer ones no job waits, so nothing else would show it.
+func (x *executor) whyOutdated() string {
+	if !x.registered || x.programs.Version >= Version {
+		return ""
+	}
+	return replaceText("executor", []string{string(x.id)}) + ", since it gets no tasks of new jobs"
+}
+
 // replaceText asks to replace some processes of a role.
 func replaceText(role string, names []string) string {
 	if len(names) == 1 {

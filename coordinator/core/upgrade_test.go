@@ -56,6 +56,9 @@ func TestATaskGoesOnlyToAnExecutorThatIsAsNewAsItsPlan(t *testing.T) {
 		if e.runs("a") != (version >= Version) {
 			t.Errorf("an executor of version %d runs a task: %t", version, e.runs("a"))
 		}
+		if why := e.core.Executors()[0].Why; strings.Contains(why, "a has an older version") != (version < Version) {
+			t.Errorf("an executor of version %d has the status %q", version, why)
+		}
 		e.checkReplay()
 	}
 }

@@ -57,10 +57,17 @@ func (s *server) cluster(_ http.ResponseWriter, r *http.Request) *screen {
 
 // examine adds the problems of coordinators and executors.
 func (v *clusterView) examine() {
+	versions := map[string]bool{}
 	for _, c := range v.coordinators {
 		if c.State == model.CoordinatorLost {
 			v.problems = append(v.problems, fmt.Sprintf("Coordinator %s cannot be reached: start it again.", c.Addr))
+		} else if c.Version != "" {
+			versions[c.Version] = true
 		}
+	}
+	if len(versions) > 1 {
+		v.problems = append(v.problems, "The coordinators have different versions: finish the upgrade. New jobs wait "+
+			"while a coordinator is older than the leader.")
 	}
 	if v.answered && len(v.present) == 0 {
 		v.problems = append(v.problems, "There is no executor. Jobs wait until one starts, at most for --executor-timeout.")

@@ -348,7 +348,10 @@ func TestCluster(t *testing.T) {
 	c := &fakeCluster{coordinators: []model.CoordinatorStatus{{Addr: "c1:7400", State: model.CoordinatorFollower},
 		{Addr: "c2:7400", State: model.CoordinatorLeader}}}
 	h := open(t, "", Config{Cluster: c})
-	get(t, h, "/cluster").shows(http.StatusOK, "There is no executor")
+	get(t, h, "/cluster").shows(http.StatusOK, "There is no executor").lacks("different versions")
+	c.coordinators[0].Version, c.coordinators[1].Version = "0.8.0", "0.9.0"
+	get(t, h, "/cluster").shows(http.StatusOK, "The coordinators have different versions")
+	c.coordinators[0].Version = "0.9.0"
 	c.executors = []model.ExecutorStatus{
 		{Executor: "e1", State: model.ExecutorAlive, Threads: 8, Memory: 4 << 30, ScratchFree: 60 << 30,
 			ScratchSize: 100 << 30},
