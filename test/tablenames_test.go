@@ -69,7 +69,7 @@ func TestFilesOfALostAttemptAreRemoved(t *testing.T) {
 }
 
 // TestDeadJobsOnTablesOfAnotherVersion kills a job in a bucket at two points, and lets the other version end it or
-// continue it.
+// continue it. A release runs no task of a newer plan, so it has to leave that job as it is.
 //
 //sluice:part versions
 func TestDeadJobsOnTablesOfAnotherVersion(t *testing.T) {
@@ -99,6 +99,15 @@ func TestDeadJobsOnTablesOfAnotherVersion(t *testing.T) {
 			if c.verb == "resume" {
 				id := regexp.MustCompile(`\d{8}-\d{6}-[0-9a-f]{8}`).FindString(fmt.Sprint(tree(t, table.root+"/_sluice")))
 				args = []string{"resume", id, "--temp-dir", temp}
+			}
+			if c.second == old && c.verb == "resume" {
+				refused := startProgram(t, old, commandDeadline, args...).wait()
+				refused.mustExit(t, 1)
+				if !strings.Contains(refused.stderr, "another version") {
+					t.Errorf("%s does not name the version of the plan\n%s", commit, refused)
+				}
+				wantTable(t, table, firstIDs, len(before))
+				c.second = program
 			}
 			startProgram(t, c.second, commandDeadline, args...).wait().mustExit(t, 0)
 			if c.verb == "gc" {
