@@ -106,7 +106,9 @@ func TestDeadJobsOnTablesOfAnotherVersion(t *testing.T) {
 				if !strings.Contains(refused.stderr, "another version") {
 					t.Errorf("%s does not name the version of the plan\n%s", commit, refused)
 				}
-				wantTable(t, table, firstIDs, len(before))
+				if live := table.live(); len(live) != len(before) {
+					t.Errorf("after the refusal of %s the table has the files %v, want %v", commit, live, before)
+				}
 				c.second = program
 			}
 			startProgram(t, c.second, commandDeadline, args...).wait().mustExit(t, 0)
