@@ -30,14 +30,3 @@ func DespiteAbsent(text string, columns []string) string {
 	})
 	return out.String() + text[copied:]
 }
-
-// eachSelectingNull visits the tests by which a null helps to select a row, in the order of the text. positive is
-// false below an odd number of NOTs.
-func (n *node) eachSelectingNull(positive bool, visit func(*node)) {
-	if n.kind == kindIsNull && positive {
-		visit(n)
-	}
-	for _, part := range n.parts {
-		part.eachSelectingNull(positive != (n.kind == kindNot), visit)
-	}
-}

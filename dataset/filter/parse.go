@@ -441,20 +441,6 @@ func (e *Expr) Fields() (paths [][]string) {
 	return paths
 }
 
-// NotNullColumns returns the top-level columns that the expression tests with IS NOT NULL, in any spelling of that.
-func (e *Expr) NotNullColumns() []string { return e.root.notNull(false, nil) }
-
-// notNull is NotNullColumns for a node that may stand below an odd number of NOTs. It appends to columns.
-func (n *node) notNull(negated bool, columns []string) []string {
-	if n.kind == kindIsNull && negated && len(n.path) == 1 {
-		return append(columns, n.path[0])
-	}
-	for _, p := range n.parts {
-		columns = p.notNull(negated != (n.kind == kindNot), columns)
-	}
-	return columns
-}
-
 func (n *node) each(f func(*node)) {
 	f(n)
 	for _, p := range n.parts {
