@@ -2,6 +2,7 @@ package replace
 
 import (
 	"context"
+	"regexp"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -29,10 +30,10 @@ func OtherTypes(ctx context.Context, fsys vfs.FS, s Findings, out string,
 	if s.Names.isOfInput == nil || s.Job.Format != model.FormatParquet {
 		return nil, nil
 	}
-	isSpared := publish.SparedBy(&layout.Replacement{Names: s.Names.pattern})
+	names := regexp.MustCompile(s.Names.pattern) // it is made from quoted text
 	var kept []parquet.Found
 	for _, f := range old {
-		if publish.IsData(f) && !isSpared(f.Path) && !s.Names.isOfInput(f.Path) {
+		if publish.IsData(f) && names.MatchString(f.Path) && !s.Names.isOfInput(f.Path) {
 			kept = append(kept, parquet.Found{Path: out + "/" + f.Path, RelPath: f.Path, Size: f.Size, ModTime: f.ModTime})
 		}
 	}
