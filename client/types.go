@@ -500,6 +500,8 @@ const (
 	CodeMatchingKey Code = model.CodeMatchingKey
 	// a place that still has the rows which a delete has removed
 	CodeRowsRemain Code = model.CodeRowsRemain
+	// the files that the job writes again have different KMS keys, or another one than the default of their bucket
+	CodeEncryption Code = model.CodeEncryption
 )
 
 // Compaction.

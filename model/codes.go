@@ -83,6 +83,8 @@ const (
 	CodeMatchingKey Code = "matching_key"
 	// a place that still has the rows which a delete has removed
 	CodeRowsRemain Code = "rows_remain"
+	// the files that the job writes again have different KMS keys, or another one than the default of their bucket
+	CodeEncryption Code = "encryption"
 )
 
 // Compaction.

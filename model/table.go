@@ -180,16 +180,6 @@ type LeafLength struct {
 	Max  int `json:"max"`
 }
 
-// Encryption specifies how S3 encrypts the new objects below a directory. It contains no secret.
-type Encryption struct {
-	// Dir is a URL in its normal form, without '/' at its end. The longest one that contains an object applies.
-	Dir string `json:"dir"`
-	// Method is AES256, aws:kms or aws:kms:dsse.
-	Method string `json:"method"`
-	// Key is the id, the ARN or the alias of a key of KMS; "" for the default key.
-	Key string `json:"key,omitempty"`
-}
-
 // MetricsMode selects what a table records about a leaf of each file.
 type MetricsMode struct {
 	Counts bool `json:"counts,omitempty"`
@@ -271,12 +261,4 @@ type TableReceipt struct {
 	// its SQL catalog, and has the form "NAME in DATABASE".
 	CreatedIn      string `json:"created_in,omitempty"`
 	CreatedCatalog string `json:"created_catalog,omitempty"`
-}
-
-// Encryption returns how the objects that the job writes in a table are encrypted; nil for other outputs.
-func (c *JobConf) Encryption() []Encryption {
-	if c.ToTable == nil {
-		return nil
-	}
-	return c.ToTable.Encryption
 }

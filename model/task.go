@@ -222,6 +222,8 @@ type Writing struct {
 	Copied []CopiedColumn `json:"copied,omitempty"`
 	// Categories are the leaves of Parquet files whose dictionaries readers depend on.
 	Categories []Category `json:"categories,omitempty"`
+	// OutEncryption is what the plan has chosen for an output that specifies no encryption itself.
+	OutEncryption []Encryption `json:"out_encryption,omitempty"`
 }
 
 // PiecesPerUnit is the number of pieces in a row group or a file, whichever is smaller. Files end at cuts, so this

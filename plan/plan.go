@@ -9,6 +9,7 @@
 //	query        binds the queries of a job that has some. Each input gets a survey, and so does the result.
 //	rowchange    finds the rows that a key or a delete leaves out or removes.
 //	tasks        divides the work, for the memory and the slots that there are.
+//	kms.go       chooses how S3 encrypts the new files.
 //	claim.go     claims and lists the output, guards it (output/guard), and decides what goes (output/replace).
 //
 // Invariants:
@@ -216,6 +217,9 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history) (
 		return nil, err
 	}
 	if p.Tasks, err = r.tasks(ctx, p); err != nil {
+		return nil, err
+	}
+	if err = p.chooseEncryption(ctx); err != nil {
 		return nil, err
 	}
 	p.Tasks.SetVersion()

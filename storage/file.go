@@ -25,6 +25,8 @@ type File struct {
 	direct atomic.Int64   // reads that have taken a request of their own
 	// answered is the version of the first answer, if info has no ETag.
 	answered atomic.Pointer[Info]
+	// latest is the metadata of the last answer that had the right version.
+	latest atomic.Pointer[Info]
 
 	mu    sync.Mutex // guards the following fields; no request is sent and nothing is waited for while it is locked
 	spans []*span    // by offset, without overlaps
@@ -83,6 +85,9 @@ func (f *File) Answered() (info Info, ok bool) {
 	}
 	return Info{}, false
 }
+
+// LatestAnswer returns the metadata of the last answer, which has more than a listing; nil if there has been none.
+func (f *File) LatestAnswer() *Info { return f.latest.Load() }
 
 // Head returns the bytes at the beginning of the object that one request has brought into memory; nil if there are
 // none. They stay valid after Close, and must not be changed.
@@ -444,6 +449,7 @@ func (f *File) check(info Info) error {
 	if f.info.ETag == "" && !f.answered.CompareAndSwap(nil, &info) && f.answered.Load().ETag != info.ETag {
 		return &Error{Kind: Precondition}
 	}
+	f.latest.Store(&info)
 	return nil
 }
 

@@ -18,6 +18,10 @@ type Info struct {
 	// Token is the token of the staged upload that created the object, "" for other objects. Only Stat and Get return it;
 	// listings do not.
 	Token string `json:"token,omitempty"`
+	// KMSKey is the key of KMS with which S3 has encrypted the object, "" for none, and KMSTwice reports two layers of
+	// that encryption. Listings return neither.
+	KMSKey   string `json:"-"`
+	KMSTwice bool   `json:"-"`
 	// Grows reports an object to which bytes can be appended. Only listings return it.
 	Grows bool `json:"-"`
 	// Hold is why the object cannot be deleted. Only listings return it.

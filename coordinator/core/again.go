@@ -52,6 +52,7 @@ func unsettledOf(j *job) *unsettled {
 		Conf: model.JobConf{Job: j.Conf.Job, UUID: j.Conf.UUID, Out: j.Conf.Out, StagingDir: j.Conf.StagingDir},
 		Pub:  j.Pub.State, Published: j.Published, Stopping: j.Stopping,
 	}
+	u.Conf.OutEncryption = j.Conf.OutEncryption
 	if t := j.Conf.ToTable; t != nil {
 		u.Conf.ToTable = &model.TableWriting{Record: t.Record, Encryption: t.Encryption}
 	}

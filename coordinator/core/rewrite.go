@@ -100,9 +100,11 @@ func (j *job) placed(c model.JobConf) model.JobConf {
 	c.ShareToken = j.Conf.ShareToken
 	c.Spec = j.Conf.Spec
 	c.Features = j.Conf.Features
+	c.OutEncryption = j.Conf.OutEncryption
 	if claimed := j.Conf.ToTable; claimed != nil && c.ToTable != nil {
 		c.ToTable = new(*c.ToTable)
 		c.ToTable.Record = claimed.Record
+		c.ToTable.Encryption = claimed.Encryption
 		c.ToTable.Tag, c.ToTable.Staged = claimed.Tag, claimed.Staged
 	}
 	return c

@@ -76,6 +76,9 @@ func (c *claimer) Begin(ctx context.Context, p *plan.Plan) (j layout.Job, err er
 	if err == nil {
 		err = c.writeMasks(ctx, &j)
 	}
+	if err == nil {
+		j.Notes = append(j.Notes, c.notesOnDefaultKey(ctx, &j.Conf)...)
+	}
 	return j, err
 }
 

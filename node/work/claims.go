@@ -26,7 +26,7 @@ type claim interface {
 
 // Adopt implements coordinator.Work.
 func (w *Work) Adopt(ctx context.Context, conf model.JobConf) error {
-	claim, err := w.planned(&conf).adopt(ctx, conf)
+	claim, err := w.planned(&conf).adopt(storage.WithEncryption(ctx, conf.Encryption()), conf)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ def test_a_bucket_with_storage_options(s3, spell, monkeypatch, tmp_path):  # noq
         ({"endpoint_url": "http://127.0.0.1/hidden", "allow_http": "false"}, "no TLS"),
         ({"aws_conditional_put": "dynamo:hidden"}, "only as 'etag'"),
         ({"AWS_S3_LOCKING_PROVIDER": "hidden"}, "not supported"),
-        ({"aws_sse_kms_key_id": "hidden"}, "not supported"),
+        ({"aws_sse_customer_key_base64": "hidden"}, "not supported"),
         ({"aws_skip_signature": "true"}, "only as 'false'"),
     ],
 )
@@ -73,6 +73,12 @@ def test_keys_that_only_tune_change_nothing_and_addressing_is_passed_on():
     assert environment(tuning, ["read"]) == environment(None, ["read"])
     env = environment({"aws_virtual_hosted_style_request": True, "aws_request_payer": "true"}, ["read"])
     assert (env["AWS_VIRTUAL_HOSTED_STYLE_REQUEST"], env["AWS_REQUEST_PAYER"]) == ("True", "requester")
+
+
+@pytest.mark.parametrize("prefix", ["aws_", "AWS_", ""])
+def test_encryption_is_passed_on(prefix):
+    env = environment({f"{prefix}server_side_encryption": "aws:kms", f"{prefix}sse_kms_key_id": "alias/Pay"}, ["compact"])
+    assert (env["AWS_SERVER_SIDE_ENCRYPTION"], env["AWS_SSE_KMS_KEY_ID"]) == ("aws:kms", "alias/Pay")
 
 
 def test_a_cluster_is_refused(out, monkeypatch):

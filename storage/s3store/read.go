@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/internal/request"
 )
@@ -42,7 +43,8 @@ func (s *Store) Head(ctx context.Context, key string) (storage.Info, error) {
 		return storage.Info{}, s.fail(err)
 	}
 	return storage.Info{Key: key, Size: aws.ToInt64(out.ContentLength), ETag: trim(out.ETag),
-		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName]}, nil
+		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName], KMSKey: aws.ToString(out.SSEKMSKeyId),
+		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice}, nil
 }
 
 // Get implements storage.Backend.
@@ -60,7 +62,8 @@ func (s *Store) Get(ctx context.Context, key string, r storage.Range,
 		return nil, storage.Info{}, s.fail(err)
 	}
 	info := storage.Info{Key: key, Size: aws.ToInt64(out.ContentLength), ETag: trim(out.ETag),
-		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName]}
+		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName], KMSKey: aws.ToString(out.SSEKMSKeyId),
+		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice}
 	if info.Size, err = request.ObjectSize(r, aws.ToString(out.ContentRange), info.Size); err != nil {
 		return nil, storage.Info{}, errors.Join(err, out.Body.Close())
 	}

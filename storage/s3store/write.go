@@ -25,7 +25,11 @@ import (
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond storage.Condition) (string, error) {
 	in := &s3.PutObjectInput{Bucket: s.bucket, Key: &key, Body: bytes.NewReader(body),
 		ContentLength: aws.Int64(int64(len(body)))}
-	in.ServerSideEncryption, in.SSEKMSKeyId = s.encryption(ctx, key)
+	rule, err := s.encryption(ctx, key)
+	if err != nil {
+		return "", err
+	}
+	in.ServerSideEncryption, in.SSEKMSKeyId = headersOf(rule)
 	switch {
 	case cond.Absent:
 		in.IfNoneMatch = aws.String("*")
@@ -34,18 +38,9 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond storage.C
 	}
 	out, err := s.api().PutObject(ctx, in)
 	if err != nil {
-		return "", s.fail(err)
+		return "", adviseOnEncryption(s.fail(err), rule)
 	}
 	return trim(out.ETag), nil
-}
-
-// encryption returns the headers for a new object. Its parts inherit them from the upload.
-func (s *Store) encryption(ctx context.Context, key string) (_ types.ServerSideEncryption, kmsKey *string) {
-	rule := storage.EncryptionOf(ctx, storage.URL{Scheme: storage.S3, Bucket: *s.bucket, Key: key})
-	if rule.Key != "" {
-		kmsKey = &rule.Key
-	}
-	return types.ServerSideEncryption(rule.Method), kmsKey
 }
 
 // Delete implements storage.WritableBackend.
@@ -89,13 +84,17 @@ func (s *Store) DeleteMany(ctx context.Context, keys []string) (map[string]error
 // CreateUpload implements storage.WritableBackend.
 func (s *Store) CreateUpload(ctx context.Context, key, token string) (string, error) {
 	in := &s3.CreateMultipartUploadInput{Bucket: s.bucket, Key: &key, Metadata: map[string]string{tokenName: token}}
-	in.ServerSideEncryption, in.SSEKMSKeyId = s.encryption(ctx, key)
+	rule, err := s.encryption(ctx, key)
+	if err != nil {
+		return "", err
+	}
+	in.ServerSideEncryption, in.SSEKMSKeyId = headersOf(rule)
 	if s.checksums {
 		in.ChecksumAlgorithm = types.ChecksumAlgorithmCrc32c
 	}
 	out, err := s.api().CreateMultipartUpload(ctx, in)
 	if err != nil {
-		return "", s.fail(err)
+		return "", adviseOnEncryption(s.fail(err), rule)
 	}
 	return aws.ToString(out.UploadId), nil
 }

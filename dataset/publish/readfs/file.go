@@ -180,6 +180,9 @@ func (f *file) Close() error {
 	if head := f.Head(); f.keepsHead || int64(len(head)) == f.Size() {
 		f.cache.put(f.name, f.info, head)
 	}
+	if answer := f.LatestAnswer(); answer != nil && f.cache != nil {
+		f.cache.keys.put(f.name, answer)
+	}
 	return f.File.Close()
 }
 

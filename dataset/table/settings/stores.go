@@ -3,20 +3,16 @@ package settings
 import (
 	"maps"
 	"slices"
-)
 
-// The values of the header x-amz-server-side-encryption.
-const (
-	ByS3       = "AES256"
-	ByKMS      = "aws:kms"
-	ByKMSTwice = "aws:kms:dsse"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // EncryptionMethods has the header for each value of s3.sse.type (Java) and s3.server-side-encryption (pyiceberg), in
 // lower case. The type "custom" is missing: the client sends its key with each request. Executors could get the key
 // only with the plan, which contains no secrets.
 var EncryptionMethods = map[string]string{
-	"none": "", "s3": ByS3, "aes256": ByS3, "kms": ByKMS, ByKMS: ByKMS, "dsse-kms": ByKMSTwice, ByKMSTwice: ByKMSTwice,
+	"none": "", "s3": model.ByS3, "aes256": model.ByS3, "kms": model.ByKMS, model.ByKMS: model.ByKMS,
+	"dsse-kms": model.ByKMSTwice, model.ByKMSTwice: model.ByKMSTwice,
 }
 
 const (

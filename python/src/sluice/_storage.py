@@ -18,6 +18,8 @@ _SPELLINGS = {
     "AWS_ENDPOINT_URL": "aws_endpoint_url aws_endpoint endpoint_url endpoint",
     "AWS_VIRTUAL_HOSTED_STYLE_REQUEST": "aws_virtual_hosted_style_request virtual_hosted_style_request",
     "AWS_REQUEST_PAYER": "aws_request_payer request_payer",
+    "AWS_SERVER_SIDE_ENCRYPTION": "aws_server_side_encryption server_side_encryption",
+    "AWS_SSE_KMS_KEY_ID": "aws_sse_kms_key_id sse_kms_key_id",
     "AZURE_STORAGE_ACCOUNT": "azure_storage_account_name account_name",
     "AZURE_STORAGE_KEY": "azure_storage_account_key azure_storage_access_key account_key access_key",
     "AZURE_STORAGE_SAS_TOKEN": "azure_storage_sas_token azure_storage_sas_key sas_token sas_key",

@@ -108,12 +108,12 @@ func TestARefusedTokenOfGoogleIsHandedOutAgain(t *testing.T) {
 
 func TestEncryption(t *testing.T) {
 	for _, c := range []struct{ dir, properties, want string }{
-		{"s3a://lake/t/", "s3.sse.type: KMS, s3.sse.key: k", "[{s3://lake/t aws:kms k}]"},
-		{"s3://lake/t", "s3.sse.type: dsse-kms", "[{s3://lake/t aws:kms:dsse }]"},
-		{"s3://lake/t", "s3.sse.type: s3, s3.sse.key: k", "[{s3://lake/t AES256 }]"},
-		{"s3://lake/t", "s3.server-side-encryption: 'aws:kms', s3.sse-kms-key-id: k", "[{s3://lake/t aws:kms k}]"},
+		{"s3a://lake/t/", "s3.sse.type: KMS, s3.sse.key: k", "[{s3://lake/t aws:kms k false}]"},
+		{"s3://lake/t", "s3.sse.type: dsse-kms", "[{s3://lake/t aws:kms:dsse  false}]"},
+		{"s3://lake/t", "s3.sse.type: s3, s3.sse.key: k", "[{s3://lake/t AES256  false}]"},
+		{"s3://lake/t", "s3.server-side-encryption: 'aws:kms', s3.sse-kms-key-id: k", "[{s3://lake/t aws:kms k false}]"},
 		{"s3://lake/t", "s3.sse.type: none", "[]"},
-		{"s3://lake/t", "", "[{s3://lake/t AES256 }]"},
+		{"s3://lake/t", "", "[{s3://lake/t AES256  false}]"},
 		{"s3://lake/t", "s3.sse.type: custom, s3.sse.key: hunter2", "s3.sse.type custom is not supported"},
 		{"gs://lake/t", "gcs.encryption-key: hunter2", "gcs.encryption-key is not supported"},
 		{"gs://lake/t", "s3.sse.type: custom", "[]"},

@@ -60,8 +60,8 @@ func encryptionOfS3(layers []map[string]string) (method, key string, err error) 
 	case kind == "" && keyName == "s3.sse.key":
 		return "", "", fmt.Errorf("%s has no s3.sse.type: set that to kms if it is a key of KMS", keyName)
 	case kind == "" && key != "":
-		return settings.ByKMS, key, nil
-	case method == settings.ByKMS || method == settings.ByKMSTwice:
+		return model.ByKMS, key, nil
+	case method == model.ByKMS || method == model.ByKMSTwice:
 		return method, key, nil
 	}
 	return method, "", nil

@@ -718,8 +718,10 @@ type JobConf struct {
 	Copied []*CopiedColumn `protobuf:"bytes,2510,rep,name=copied" json:"copied,omitempty"`
 	// Whether an empty line is no row, even in a CSV file with one column.
 	SkipsEmptyLines bool `protobuf:"varint,2511,opt,name=skips_empty_lines,json=skipsEmptyLines" json:"skips_empty_lines,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// How new objects are encrypted, unless to_table specifies that.
+	OutEncryption []*Encryption `protobuf:"bytes,138,rep,name=out_encryption,json=outEncryption" json:"out_encryption,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JobConf) Reset() {
@@ -1186,6 +1188,13 @@ func (x *JobConf) GetSkipsEmptyLines() bool {
 	return false
 }
 
+func (x *JobConf) GetOutEncryption() []*Encryption {
+	if x != nil {
+		return x.OutEncryption
+	}
+	return nil
+}
+
 // CopiedColumn is a column whose cells are written as they were read, although the job needs its values.
 type CopiedColumn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1580,7 +1589,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\x9b\x11\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xe0\x11\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1658,7 +1667,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vhashes_lost\x18\x98\x11 \x01(\bR\n" +
 	"hashesLost\x126\n" +
 	"\x06copied\x18\xce\x13 \x03(\v2\x1d.sluice.model.v1.CopiedColumnR\x06copied\x12+\n" +
-	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\"S\n" +
+	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\x12C\n" +
+	"\x0eout_encryption\x18\x8a\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\routEncryption\"S\n" +
 	"\fCopiedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"\x98\x01\n" +
@@ -1723,8 +1733,9 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*TableReading)(nil),          // 22: sluice.model.v1.TableReading
 	(*TableWriting)(nil),          // 23: sluice.model.v1.TableWriting
 	(*SortOrder)(nil),             // 24: sluice.model.v1.SortOrder
-	(*ColumnForm)(nil),            // 25: sluice.model.v1.ColumnForm
-	(*StoreUse)(nil),              // 26: sluice.model.v1.StoreUse
+	(*Encryption)(nil),            // 25: sluice.model.v1.Encryption
+	(*ColumnForm)(nil),            // 26: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 27: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	13, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
@@ -1751,16 +1762,17 @@ var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	24, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
 	9,  // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
 	8,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	25, // 24: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	7,  // 25: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	17, // 26: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 27: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	26, // 28: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	25, // 24: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
+	26, // 25: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	7,  // 26: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	17, // 27: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 28: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	27, // 29: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }

@@ -1049,7 +1049,9 @@ type Encryption struct {
 	// AES256, aws:kms or aws:kms:dsse.
 	Method string `protobuf:"bytes,2,opt,name=method" json:"method,omitempty"`
 	// The id, the ARN or the alias of a key of KMS; empty for the default key.
-	Key           string `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
+	Key string `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
+	// Whether the key is that of the files which the job writes again. It then applies only to what tasks write.
+	Inherited     bool `protobuf:"varint,138,opt,name=inherited" json:"inherited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1103,6 +1105,13 @@ func (x *Encryption) GetKey() string {
 		return x.Key
 	}
 	return ""
+}
+
+func (x *Encryption) GetInherited() bool {
+	if x != nil {
+		return x.Inherited
+	}
+	return false
 }
 
 // MetricsMode selects what a table records about a leaf of each file.
@@ -1600,12 +1609,13 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\n" +
 	"LeafLength\x12\x12\n" +
 	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x03R\x03max\"H\n" +
+	"\x03max\x18\x02 \x01(\x03R\x03max\"g\n" +
 	"\n" +
 	"Encryption\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\tR\x03key\"U\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\x12\x1d\n" +
+	"\tinherited\x18\x8a\x01 \x01(\bR\tinherited\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +

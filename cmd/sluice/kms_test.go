@@ -1,0 +1,248 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/testpart"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/s3test"
+)
+
+const (
+	methodHeader = "X-Amz-Server-Side-Encryption"
+	kmsKeyHeader = methodHeader + "-Aws-Kms-Key-Id"
+)
+
+// kmsLake is the bucket s3://lake. As in S3, an object gets the encryption that its request asks for, or else the
+// default, and the answers state it. An encryption is written as "METHOD KEY".
+type kmsLake struct {
+	*testing.T
+
+	mu       sync.Mutex
+	usual    string            // the default
+	demanded string            // by the policy; "" for nothing
+	objects  map[string]string // the encryption by path
+	created  map[string]string // that of the objects of the last command
+	heads    int               // of data files, by the last command
+}
+
+func newKMSLake(t *testing.T) *kmsLake {
+	t.Chdir(t.TempDir())
+	server := s3test.Start(t)
+	server.Bucket(t, "lake")
+	target, err := url.Parse(server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &kmsLake{T: t, usual: "AES256", objects: map[string]string{}}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if l.accepts(w.Header(), r) {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		http.Error(w, "<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>", http.StatusForbidden)
+	}))
+	t.Cleanup(front.Close)
+	s3test.Env(t, front.URL)
+	l.setEnv("", "")
+	writeFile(t, "a.csv", "id,pay\n1,10\n2,20\n")
+	writeFile(t, "b.csv", "id,pay\n3,30\n4,40\n")
+	return l
+}
+
+func (l *kmsLake) accepts(answer http.Header, r *http.Request) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	query, name := r.URL.Query(), r.URL.Path
+	if (r.Method == http.MethodPut && !query.Has("uploadId")) || (r.Method == http.MethodPost && query.Has("uploads")) {
+		asked := strings.TrimSpace(r.Header.Get(methodHeader) + " " + r.Header.Get(kmsKeyHeader))
+		if l.demanded != "" && asked != l.demanded {
+			return false
+		}
+		l.objects[name] = cmp.Or(asked, l.usual)
+		l.created[name] = l.objects[name]
+	}
+	if r.Method == http.MethodHead && strings.HasSuffix(name, ".parquet") && l.created[name] == "" {
+		l.heads++
+	}
+	method, key, _ := strings.Cut(l.objects[name], " ")
+	answer.Set(methodHeader, method)
+	answer.Set(kmsKeyHeader, key)
+	return true
+}
+
+func (l *kmsLake) configure(usual, demanded string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.usual, l.demanded = usual, demanded
+}
+
+func (l *kmsLake) setEnv(method, key string) {
+	l.Setenv(storage.EncryptionEnv, method)
+	l.Setenv(storage.KMSKeyEnv, key)
+}
+
+// run returns the exit code and all output of a command, in one line.
+func (l *kmsLake) run(command string) (code int, said string) {
+	l.mu.Lock()
+	l.created, l.heads = map[string]string{}, 0
+	l.mu.Unlock()
+	r := sluice(l.T, strings.Fields(command)...)
+	return r.code, strings.Join(strings.Fields(r.stdout+r.stderr), " ")
+}
+
+// writes runs a command whose data files must get one encryption, and all other objects another one.
+func (l *kmsLake) writes(command, ofData, ofOthers string) (said string) {
+	l.Helper()
+	code, said := l.run(command)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	files := 0
+	for name, got := range l.created {
+		want := ofOthers
+		if strings.HasSuffix(name, ".parquet") || strings.HasSuffix(name, ".csv") {
+			want = ofData
+			files++
+		} else if strings.Contains(name, "manifest") { // tasks write these, too
+			continue
+		}
+		if got != want {
+			l.Errorf("%s: %s has %q, want %q", command, name, got, want)
+		}
+	}
+	if code != 0 || files == 0 {
+		l.Fatalf("%s: exit code %d and %d files: %s", command, code, files, said)
+	}
+	return said
+}
+
+// load appends a.csv and b.csv, each with an encryption that the variables choose.
+func (l *kmsLake) load(out, ofA, ofB string) {
+	l.Helper()
+	for i, how := range []string{ofA, ofB} {
+		method, key, _ := strings.Cut(how, " ")
+		l.setEnv(method, key)
+		l.writes(fmt.Sprintf("repartition %c.csv -n 1 --mode append --out %s", 'a'+i, out), how, how)
+	}
+	l.setEnv("", "")
+}
+
+func TestRewrittenFilesKeepTheirKMSKey(t *testing.T) {
+	testpart.Only(t, "gate")
+	const payroll = "aws:kms payroll"
+	l := newKMSLake(t)
+	writeFile(t, "one.csv", "id,pay\n1,11\n")
+	writeFile(t, "wide.csv", "id,pay\n5,1.5\n")
+	for i, c := range []struct{ format, writers string }{{}, {" --format delta", " --assume-safe-writers"}} {
+		out := fmt.Sprint("s3://lake/", i)
+		l.load(out+c.format+c.writers, payroll, payroll)
+		for _, command := range []string{
+			"repartition b.csv -n 1 --mode upsert --unique-by id --out OUT", // replaces a whole file
+			"compact OUT",
+			"repartition one.csv -n 1 --mode upsert --unique-by id --out OUT",
+			"delete OUT --where id=2",
+			"repartition OUT -n 2 --execution staged --mode overwrite --out OUT",
+		} {
+			command = strings.ReplaceAll(command, "OUT", out) + c.writers
+			if said := l.writes(command, payroll, "AES256"); strings.Contains(said, "KMS") {
+				t.Errorf("%s: want no note: %s", command, said)
+			}
+		}
+		l.writes("repartition "+out+" -n 1 --out "+out+"-copy", "AES256", "AES256")
+	}
+	l.writes("repartition wide.csv -n 1 --mode append --widen --out s3://lake/0", payroll, "AES256")
+
+	l.load("s3://lake/twice", "aws:kms:dsse payroll", payroll)
+	l.writes("compact s3://lake/twice", "aws:kms:dsse payroll", "AES256")
+	inheriting := l.heads
+	l.load("s3://lake/chosen", payroll, payroll)
+	l.setEnv("aws:kms", "payroll")
+	l.writes("compact s3://lake/chosen", payroll, payroll)
+	if inheriting > l.heads {
+		t.Errorf("%d HEADs of old files, want %d: their GETs state the key", inheriting, l.heads)
+	}
+}
+
+func TestOtherKMSKeysAreNamed(t *testing.T) {
+	testpart.Only(t, "gate")
+	l := newKMSLake(t)
+	l.configure("aws:kms usual", "")
+	for i, c := range []struct{ a, b, want, says string }{
+		{"AES256", "AES256", "aws:kms usual", ""},
+		{"aws:kms usual", "aws:kms usual", "aws:kms usual", ""},
+		{"aws:kms old", "aws:kms old", "aws:kms old", "KMS key old of the old ones, although the bucket's default is usual"},
+		{"aws:kms old", "aws:kms new", "aws:kms usual", "different KMS keys"},
+		{"aws:kms old", "AES256", "aws:kms usual", "different KMS keys"},
+	} {
+		out := fmt.Sprint("s3://lake/", i)
+		l.load(out, c.a, c.b)
+		if _, said := l.run("compact --dry-run " + out); strings.Contains(said, "different KMS keys") != (c.a != c.b) {
+			t.Errorf("the dry run for %s and %s: %s", c.a, c.b, said)
+		}
+		said := l.writes("compact "+out, c.want, "aws:kms usual")
+		if !strings.Contains(said, c.says) || (c.says == "" && strings.Contains(said, "KMS")) {
+			t.Errorf("%s and %s: want %q in %s", c.a, c.b, c.says, said)
+		}
+	}
+}
+
+func TestVariablesSatisfyAPolicyOnEncryption(t *testing.T) {
+	testpart.Only(t, "gate")
+	l := newKMSLake(t)
+	l.load("s3://lake/t", "aws:kms old", "aws:kms other")
+	l.configure("AES256", "aws:kms new")
+	for _, c := range []struct{ method, key, says string }{
+		{"", "", "if the bucket's policy demands encryption, set AWS_SERVER_SIDE_ENCRYPTION and AWS_SSE_KMS_KEY_ID"},
+		{"aws:kms", "old", "policy must accept aws:kms old"},
+		{"AES256", "new", "takes no key"},
+		{"sse-c", "", "not supported"},
+	} {
+		l.setEnv(c.method, c.key)
+		if code, said := l.run("compact s3://lake/t"); code != 2 || !strings.Contains(said, c.says) {
+			t.Errorf("%q and %q: exit code %d, want 2 and %q: %s", c.method, c.key, code, c.says, said)
+		}
+	}
+	if code, said := l.run("repartition s3://lake/t -n 1 --out local"); code != 0 {
+		t.Errorf("a job that only reads the bucket needs no valid variables: %s", said)
+	}
+	l.setEnv("", "new")
+	if said := l.writes("compact s3://lake/t", "aws:kms new", "aws:kms new"); strings.Contains(said, "KMS") {
+		t.Errorf("want no note: %s", said)
+	}
+}
+
+func TestTheKMSKeyOfATableComesFirst(t *testing.T) {
+	testpart.Only(t, "gate")
+	const catalog, table = "PYICEBERG_CATALOG__PROD__", " --catalog prod"
+	l := newKMSLake(t)
+	t.Setenv(catalog+"URI", "sqlite:///catalog.db")
+	t.Setenv(catalog+"WAREHOUSE", "s3://lake/tables")
+	l.load("table:db.pay"+table, "aws:kms old", "aws:kms old")
+	l.writes("compact db.pay"+table, "aws:kms old", "AES256")
+	l.writes("delete db.pay --where id=1"+table, "aws:kms old", "AES256")
+
+	t.Setenv(catalog+"S3__SSE__TYPE", "kms")
+	t.Setenv(catalog+"S3__SSE__KEY", "stated")
+	l.writes("delete db.pay --where id=2"+table, "aws:kms stated", "aws:kms stated")
+	l.setEnv("aws:kms", "other")
+	l.writes("delete db.pay --where id=3"+table, "aws:kms stated", "aws:kms stated")
+}
+
+func TestTextFilesKeepTheirKMSKey(t *testing.T) {
+	testpart.Only(t, "gate")
+	l := newKMSLake(t)
+	const command = "repartition s3://lake/t -n 1 --format csv --mode overwrite --out s3://lake/t"
+	l.setEnv("aws:kms", "old")
+	l.writes("repartition a.csv -n 1 --format csv --out s3://lake/t", "aws:kms old", "aws:kms old")
+	l.setEnv("", "")
+	l.writes(command, "aws:kms old", "AES256")
+}
