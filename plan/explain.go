@@ -206,7 +206,7 @@ func explainRecords(e *layout.Explanation, s *survey.Survey) {
 		e.SchemaFrom = "the files"
 	default:
 		e.SchemaFrom = fmt.Sprintf("a sample of %d rows from %d of %d files", r.Sample.Records, r.Sample.Files,
-			len(s.Files()))
+			max(len(s.Files()), r.Sample.Files)) // it can have files that the condition rules out
 	}
 	notes := map[string]string{}
 	for _, n := range r.Sample.Notes {

@@ -235,7 +235,7 @@ func (r *Request) survey(ctx context.Context, fsys vfs.FS, job compiled.Job, key
 		job.OnBadFile = model.BadFileLeave // a coordinator continues with this job if the search finds a damaged file
 	}
 	fused := r.Execution == model.ExecutionFused && !job.ChangesRows() // a search needs exact ranges of text
-	s, err := input.Survey(ctx, survey.Request{FS: fsys, Job: job, Fused: fused})
+	s, err := input.Survey(ctx, survey.Request{FS: fsys, Job: job, Fused: fused, ReplacesFile: r.OldFile.Input != ""})
 	if err != nil {
 		return nil, err
 	}

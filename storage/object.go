@@ -24,6 +24,8 @@ type Info struct {
 	KMSTwice bool   `json:"-"`
 	// Grows reports an object to which bytes can be appended. Only listings return it.
 	Grows bool `json:"-"`
+	// Archived reports an object that may have to be restored before it can be read. Only listings return it.
+	Archived bool `json:"-"`
 	// Hold is why the object cannot be deleted. Only listings return it.
 	Hold Hold `json:"-"`
 }

@@ -76,6 +76,8 @@ type part struct {
 	own, shown escaping
 	// plain states that it has nothing that could contradict escapes.
 	plain bool
+	// backslash states that it has one that is not that of \N.
+	backslash bool
 }
 
 // partOf returns the part for the beginning of a file that has a layout.
@@ -85,6 +87,7 @@ func partOf(file, text string, l *layout, g given) part {
 	}
 	p := part{export: exportName(file, l.delimiter), own: l.escaping(), shown: l.escaping(),
 		plain: !strings.Contains(text, `\`) && !strings.Contains(text, string([]byte{l.quote, l.quote}))}
+	p.backslash = strings.Count(text, `\`) > strings.Count(text, `\N`)
 	if g.quote && p.own == escapesInQuotes {
 		p.shown = escapesNowhere // an option has named them
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -36,6 +37,9 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	}
 	out, err := j.result(picked)
 	out.Forms.Exports = seen.exports
+	out.OpenEscapes = slices.ContainsFunc(seen.parts, func(p part) bool {
+		return p.backslash && escapingOf(seen.exports, p.export) < escapesEverywhere
+	})
 	return out, err
 }
 

@@ -38,6 +38,8 @@ type Found struct {
 	ETag string
 	// Grows reports an object to which bytes can be appended, as to a local file.
 	Grows bool
+	// Archived reports an object that may have to be restored before it can be read.
+	Archived bool
 	// Table is set for a file of a table.
 	Table *model.TableFile
 }

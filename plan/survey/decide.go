@@ -19,6 +19,9 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 	o := schemas.Options{Job: &s.Job, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
 		Shown: r.Shown, OneOfMany: r.OneOfMany}
 	own, err := schemas.Join(o, in)
+	if err == nil && len(r.ruledOut) > 0 { // only the columns of directories have needed these files
+		own.Input = own.Input.Without(r.ruledOut)
+	}
 	var fit *schemas.Fit
 	switch {
 	case err != nil:

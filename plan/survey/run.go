@@ -24,7 +24,9 @@ var errRestart = errors.New("the survey starts again")
 // surveyor has a request, and what the steps have learned about it.
 type surveyor struct {
 	Request
-	files listing.Listing
+	// files are those that the survey opens. pruning is nil if these are all files of the job.
+	files   listing.Listing
+	pruning *pruning
 	// read is kept across restarts, because it is the step that takes the time. A step that makes it outdated clears it.
 	read *reading
 
@@ -51,8 +53,21 @@ type reading struct {
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
 // the column or the flag.
 func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
-	v := &surveyor{Request: r, files: l}
-	if r.FirstFiles > 0 {
+	if r.mayPrune(l) {
+		if p := guessPruning(&r.Job, l.Files); p != nil {
+			return runPruned(ctx, r, l, p)
+		}
+	}
+	return (&surveyor{Request: r}).run(ctx, l)
+}
+
+// run repeats the steps until none has learned anything new.
+func (v *surveyor) run(ctx context.Context, l listing.Listing) (*Survey, error) {
+	r := v.Request
+	v.files = l
+	if v.pruning != nil {
+		v.files.Files, v.ruledOut = v.pruning.opened(), v.pruning.ruledOut
+	} else if r.FirstFiles > 0 {
 		v.files.Files = l.Files[:min(r.FirstFiles, len(l.Files))]
 	}
 	if r.Output.Siblings != nil && r.Purpose.Writes() {
@@ -151,6 +166,7 @@ func (v *surveyor) readFooters(ctx context.Context) (r *reading, err error) {
 		Forms: r.Output.Stored.FormsWithoutRows(), Fused: r.Fused, InOrder: r.Purpose == schemas.ForRows,
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
 		QueryForms: r.QueryForms, TablePartitionBy: r.Output.TablePartitionBy, Counterpart: r.Counterpart,
+		RuledOut: r.ruledOut,
 	}
 	files := withRenamedPaths(v.files, r.Job.Renames())
 	switch {
@@ -161,6 +177,9 @@ func (v *surveyor) readFooters(ctx context.Context) (r *reading, err error) {
 		r.Job.Types = slices.Concat(v.around.Units, r.Job.Types)
 	default:
 		r.in, err = footers.Read(ctx, r.options, files)
+	}
+	if err == nil && v.pruning != nil {
+		r.in, err = v.pruning.complete(r.in, r.Job.Renames())
 	}
 	if err == nil && v.hasTerms() {
 		r.Job, err = v.confirmTerms(r)

@@ -26,7 +26,8 @@ func (v *surveyor) withStoredTypes(ctx context.Context, s *Survey) (*Survey, err
 	if len(types) == 0 {
 		return s, nil
 	}
-	*v = surveyor{Request: v.Request, files: v.files, terms: v.terms, around: v.around, untyped: s, typeNote: note}
+	*v = surveyor{Request: v.Request, files: v.files, terms: v.terms, around: v.around, untyped: s, typeNote: note,
+		pruning: v.pruning}
 	v.Job.Types = slices.Concat(v.Job.Types, types)
 	return nil, errRestart
 }

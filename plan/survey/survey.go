@@ -63,10 +63,15 @@ type Request struct {
 	Fused bool
 	// FirstFiles limits the plan to the first files of the listing; 0 means all.
 	FirstFiles int
+	// ReplacesFile states that the job writes a single file in place of one of its inputs.
+	ReplacesFile bool
 	// Shown states that the rows are read for a person, who gets variants as JSON.
 	Shown bool
 	// Compacted is passed on to the Survey.
 	Compacted Compacted
+
+	// ruledOut has the paths of the files whose directories rule out the condition. Run sets it.
+	ruledOut map[string]bool
 }
 
 // Survey has the results of the steps for a job. Its methods do not change it: those that adapt it return a copy.

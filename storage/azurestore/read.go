@@ -196,6 +196,7 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 			return storage.Page{}, err
 		}
 		info.Grows = value(p.BlobType) == blob.BlobTypeAppendBlob
+		info.Archived = value(p.AccessTier) == blob.AccessTierArchive
 		info.Hold = holdOf(&p)
 		if !request.IsMarker(info) && !isFolder(info, item.Metadata) {
 			page.Objects = append(page.Objects, info)

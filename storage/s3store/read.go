@@ -98,6 +98,8 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 	for _, o := range out.Contents {
 		info := storage.Info{Key: decode(aws.ToString(o.Key)), Size: aws.ToInt64(o.Size), ETag: trim(o.ETag),
 			ModTime: nanos(o.LastModified)}
+		info.Archived = o.StorageClass == types.ObjectStorageClassGlacier ||
+			o.StorageClass == types.ObjectStorageClassDeepArchive
 		if !request.IsMarker(info) {
 			p.Objects = append(p.Objects, info)
 		}

@@ -113,7 +113,7 @@ func (f *FS) FindSome(ctx context.Context, input string,
 			url := b.URL(o.Key)
 			f.known[url] = o.Info
 			files[i] = parquet.Found{Path: url, RelPath: o.RelPath, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag,
-				Grows: o.Grows}
+				Grows: o.Grows, Archived: o.Archived}
 		}
 		return files
 	}

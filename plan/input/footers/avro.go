@@ -54,12 +54,14 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 		if bad[i] != nil {
 			continue
 		}
+		if len(in.Files[i].RowGroups) > 0 {
+			versions.Add(found[i].Path, h.declared)
+		}
+		if o.RuledOut[found[i].Path] {
+			in.Files[i].RowGroups, h.columnBytes = nil, 0
+		}
 		in.KindOf[i] = in.addAvro(h, i)
 		in.count(&in.Files[i])
-		if len(in.Files[i].RowGroups) == 0 {
-			continue
-		}
-		versions.Add(found[i].Path, h.declared)
 	}
 	if err := in.nameBranches(declared.AskedBy(o.Job.Spec())); err != nil {
 		return nil, err

@@ -114,9 +114,18 @@ func (r *parquetReader) addFigures(i, kind int, file layout.File, own *figures) 
 	defer r.mu.Unlock()
 	in, k := r.in, &r.in.Kinds[kind]
 	r.addOverlaps(&file, own.overlaps)
+	in.KindOf[i] = kind
+	in.Codecs.AddAll(own.codecs)
+	for leaf := range k.Values {
+		k.Values[leaf].add(&own.values[leaf], file.Path)
+	}
+	if r.RuledOut[file.Path] {
+		file.RowGroups = nil
+		in.Files[i] = file
+		return
+	}
 	r.partitions.add(i, own.spans)
 	in.Files[i] = file
-	in.KindOf[i] = kind
 	in.MinValues[i] = own.firstValues
 	if own.hasLargeChunk {
 		in.Remarks.LargeFiles = append(in.Remarks.LargeFiles, file.Path)
@@ -124,9 +133,7 @@ func (r *parquetReader) addFigures(i, kind int, file layout.File, own *figures) 
 	for leaf := range k.Values {
 		k.LeafBytes[leaf] += own.leafBytes[leaf]
 		k.DecodedBytes[leaf] += own.decodedBytes[leaf]
-		k.Values[leaf].add(&own.values[leaf], file.Path)
 	}
-	in.Codecs.AddAll(own.codecs)
 	in.WidestBytes += own.widestBytes
 	in.Expanded.join(own.expanded)
 	in.Expansion = max(in.Expansion, own.expansion)

@@ -6,6 +6,7 @@
 //	avro.go      the headers of Avro files
 //	records.go   other formats; infer.go, feed.go and textcolumns.go determine the types of text
 //	many.go      so many files that executors read them
+//	ruledout.go  files whose directories rule out the condition of the job
 //	like.go      text that is read like another dataset
 //	compared.go  text and Arrow files that are compared with another dataset
 //	dataset.go   the footers of the dataset to which a job adds files
@@ -47,6 +48,8 @@ type Options struct {
 	Like *existing.DataSet
 	// Counterpart is nil unless the rows are read for a comparison.
 	Counterpart *Counterpart
+	// RuledOut has the paths of the files that only show columns and types. They get no row groups.
+	RuledOut map[string]bool
 	// OneOfMany states that the listing has one file of a job, whose other files can have the columns that Job names.
 	OneOfMany bool
 	// Fused states that the job runs without a shuffle, so that one task may read all of a file.

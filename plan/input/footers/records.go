@@ -78,7 +78,7 @@ type recordReader struct {
 // readRecords determines the schema of files that are not Parquet, and divides the files into ranges.
 func readRecords(ctx context.Context, o Options, found []parquet.Found, f model.Format) (*Input, error) {
 	r := &recordReader{Options: o, in: newInput(len(found))}
-	r.bytes = lists.Sum(found, func(f parquet.Found) int64 { return f.Size })
+	r.bytes = lists.Sum(o.withRows(found), func(f parquet.Found) int64 { return f.Size })
 	return r.in, r.read(ctx, found, f)
 }
 
@@ -133,8 +133,8 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 		rec.late = &lateCuts{bytes: r.rangeBytes()}
 	}
 	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, sc.NumColumns())}}
-	r.inspected = r.askForRanges(ctx, found)
-	defer parquet.Announce(r.FS, r.uncut(found), formats.GuessBytes)()
+	r.inspected = r.askForRanges(ctx, r.withRows(found))
+	defer parquet.Announce(r.FS, r.uncut(r.withRows(found)), formats.GuessBytes)()
 	err = parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
 		r.in.Files[i], err = r.cutRecords(ctx, found[i], sources[i])
 		return err
@@ -206,6 +206,9 @@ func (r *recordReader) recordSchema(ctx context.Context, found []parquet.Found, 
 func (r *recordReader) cutRecords(ctx context.Context, found parquet.Found, src record.Source) (layout.File, error) {
 	f := layout.File{Path: found.Path, RelPath: found.RelPath, Size: found.Size, ModTime: found.ModTime, ETag: found.ETag,
 		Records: true, Dialect: r.in.Records.Sample.Dialect[found.Path]}
+	if r.RuledOut[found.Path] {
+		return f, nil
+	}
 	o := r.in.Records.OptionsOf(f.Dialect)
 	o.CSV.Threads = scanThreads(found.Size, r.bytes)
 	o.CSV.OneLine = o.CSV.OneLine || r.in.Records.late != nil // no scan
