@@ -30,19 +30,30 @@ type identity struct {
 	tokens request.Tokens
 	// missing is the result of the last search if that has found no identity. Requests are then anonymous.
 	missing atomic.Pointer[error]
+	// found is set once the source has provided a token. A later failure is then returned, so that the SDK keeps the token
+	// while it is valid: az login and other programs report every failure as a missing identity.
+	found atomic.Bool
 }
 
 func (i *identity) GetToken(ctx context.Context, opt policy.TokenRequestOptions) (token azcore.AccessToken, err error) {
 	var missing *error
 	err = i.tokens.Get(ctx, identityAdvice, func(ctx context.Context) (err error) {
 		token, err = i.source.GetToken(ctx, opt)
+		if err == nil {
+			i.found.Store(true)
+		}
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		if !errors.As(err, new(*azidentity.AuthenticationFailedError)) { // no source is configured
+		e := noToken(err)
+		switch {
+		case errors.As(err, new(*azidentity.AuthenticationFailedError)):
+		case i.found.Load():
+			e.Kind = storage.Unavailable
+		default: // no source is configured
 			missing = new(err)
 		}
-		return noToken(err)
+		return e
 	})
 	i.missing.Store(missing)
 	if missing != nil {
@@ -82,7 +93,7 @@ func (e explainAnonymous) Do(req *policy.Request) (*http.Response, error) {
 }
 
 // noToken classifies the failure to get a token.
-func noToken(err error) error {
+func noToken(err error) *storage.Error {
 	e := &storage.Error{Kind: storage.Denied, Err: fmt.Errorf("no access token: %w", err), Advice: identityAdvice}
 	if failed, ok := errors.AsType[*azidentity.AuthenticationFailedError](err); ok && !isRefusal(failed.RawResponse) {
 		e.Kind = storage.Unavailable

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
@@ -46,6 +47,7 @@ type Store struct {
 	find    finder
 	renewal singleflight.Group
 	tokens  oauth2.TokenSource     // used only within renewal
+	last    *oauth2.Token          // likewise; nil if the store has refused it
 	refused atomic.Pointer[string] // the last token that the store has refused
 	first   request.Tokens
 }
@@ -143,7 +145,14 @@ func (s *Store) authorize(ctx context.Context, header http.Header) error {
 // renew returns a valid token. With the first one it also determines the endpoint.
 func (s *Store) renew() (any, error) {
 	token, err := s.tokens.Token()
-	if refused := s.refused.Swap(nil); err == nil && refused != nil && *refused == token.AccessToken {
+	refused := s.refused.Swap(nil)
+	if refused != nil && s.last != nil && *refused == s.last.AccessToken {
+		s.last = nil
+	}
+	if err != nil && s.last != nil && time.Now().Before(s.last.Expiry) {
+		return s.last, nil // the library renews a token before it expires, and does not return it if that fails
+	}
+	if err == nil && refused != nil && *refused == token.AccessToken {
 		// A source of the library keeps its token until it expires.
 		var credentials *google.Credentials
 		if credentials, err = s.findCredentials(); err != nil {
@@ -153,6 +162,7 @@ func (s *Store) renew() (any, error) {
 		token, err = s.tokens.Token()
 	}
 	if err == nil {
+		s.last = token
 		s.endpoint()
 	}
 	return token, err

@@ -73,3 +73,31 @@ func TestAPublicBucketNeedsNoCredentials(t *testing.T) {
 		t.Errorf("got %v, want a refusal that names the missing credentials", err)
 	}
 }
+
+func TestAValidTokenOutlastsAFailedRenewal(t *testing.T) {
+	var renewals atomic.Int64
+	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.URL.Path != "/token" && r.Header.Get("Authorization") == "Bearer first":
+			_, _ = fmt.Fprint(w, "{}")
+		case r.URL.Path == "/token" && renewals.Add(1) == 1: // the library renews a token in its last ten seconds
+			_, _ = fmt.Fprint(w, `{"access_token":"first","token_type":"Bearer","expires_in":10}`)
+		default:
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	})
+	t.Setenv(emulatorEnv, "")
+	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS",
+		writeFile(t, map[string]any{"type": "authorized_user", "refresh_token": "r", "token_uri": url + "/token"}))
+	store, _ := open(t)
+	store.endpoint = func() string { return url }
+	for range 2 {
+		if _, err := store.List(t.Context(), storage.ListRequest{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if renewals.Load() < 2 {
+		t.Error("the token was not renewed")
+	}
+}
