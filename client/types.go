@@ -560,6 +560,8 @@ const (
 	CodeCoordinatorMemory Code = model.CodeCoordinatorMemory
 	// scratch space is short, or map outputs were lost
 	CodeScratch Code = model.CodeScratch
+	// a store answered more than a tenth of the job's requests with 503 or 429
+	CodeThrottled Code = model.CodeThrottled
 	// work that could be divided runs in one task or one process
 	CodeOneProcess Code = model.CodeOneProcess
 	// the history lacks the record of the job, or keeps old ones
@@ -2000,6 +2002,10 @@ type StageStatus = model.StageStatus
 //		Retries      int64 // repeated requests, which the other numbers include
 //		BytesRead    int64
 //		BytesWritten int64
+//		// Throttled counts the requests that got 503 or 429. ThrottledBy names up to three of the stores that gave these
+//		// answers, as in "s3://landing, s3://mart".
+//		Throttled   int64
+//		ThrottledBy string
 //	}
 //
 //	// Add adds the numbers of o.
@@ -2007,6 +2013,12 @@ type StageStatus = model.StageStatus
 //
 //	// Requests returns the number of all requests.
 //	func (u StoreUse) Requests() int64
+//
+//	// Throttling names the stores that throttle the requests. It returns "" if they have refused only few of them.
+//	func (u StoreUse) Throttling() string
+//
+//	// ThrottlingNotes returns the note for a job with these requests if a store has throttled it, and otherwise none.
+//	func (u StoreUse) ThrottlingNotes() Notes
 type StoreUse = model.StoreUse
 
 // TableFormat is a format of tables that jobs can read and write.

@@ -85,6 +85,13 @@ func (in *inspector) record(bytes int64, ended core.InspectionEnded) {
 	}
 }
 
+// requests returns the requests of the inspections that have ended.
+func (in *inspector) requests() model.StoreUse {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.store
+}
+
 // report adds the requests of the executors to those of the work, and a note if executors have left files to the
 // coordinator.
 func (in *inspector) report(purpose string, store *model.StoreUse, notes *model.Notes) {

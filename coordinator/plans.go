@@ -45,9 +45,11 @@ func (co *Coordinator) plan(a core.PlanJob) {
 	co.plans[a.Job] = planning{stop: stop, meter: m}
 	co.workers.Go(func() {
 		defer stop()
+		ctx, ended := co.watchRequests(ctx, a.Job, inspector.requests)
 		p, err := unlessAbandoned(ctx, m, func() (layout.Job, error) {
 			return co.c.Work.Plan(ctx, a, slots, memory)
 		})
+		ended(err)
 		inspector.report("plan", &p.Store, &p.Notes)
 		var answer core.Event
 		if err != nil {

@@ -46,12 +46,17 @@ func (co *Coordinator) carryOut(a core.PublishStep) (commit.StepResult, error) {
 	if a.Step == commit.Check {
 		ctx, inspector := co.withInspector(co.work, a.Job)
 		defer inspector.stop()
+		ctx, ended := co.watchRequests(ctx, a.Job, inspector.requests)
 		res, err := co.c.Work.Publish(ctx, a.Step, a.Args)
+		ended(err)
 		inspector.report("check", &res.Store, &res.Notes)
 		return res, err
 	}
 	if !a.Brief {
-		return co.c.Work.Publish(co.work, a.Step, a.Args)
+		ctx, ended := co.watchRequests(co.work, a.Job, nil)
+		res, err := co.c.Work.Publish(ctx, a.Step, a.Args)
+		ended(err)
+		return res, err
 	}
 	calls := new(pending.Calls)
 	ctx, stop := context.WithCancel(pending.With(co.work, calls))

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/scratch"
 )
 
@@ -40,7 +41,7 @@ func (e *Executor) start(a model.Assignment) {
 	}
 	e.attempts.Go(func() {
 		defer cancel()
-		e.runInTurn(ctx, a)
+		e.runInTurn(storage.WithTally(ctx, &r.requests), a)
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/shuffle/fetch"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -70,6 +71,7 @@ type attempt struct {
 	kind      model.TaskKind
 	rows      int64 // rows that it has to process; 0 if that is not known
 	progress  model.Progress
+	requests  storage.Tally
 	queued    bool // it waits for its turn; see Config.MaxReducing
 	revoked   bool // its result is not reported
 	givenBack bool // it was stopped, or not started, because the executor leaves

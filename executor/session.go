@@ -180,6 +180,7 @@ func (e *Executor) heartbeat() message.Heartbeat {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, a := range e.running {
+		a.progress.Store = a.requests.Counts().Use() // an attempt that waits for its store reports nothing itself
 		h.Progress = append(h.Progress, a.progress)
 		if a.queued {
 			h.Queued = append(h.Queued, a.progress.Attempt)

@@ -143,6 +143,8 @@ const (
 	CodeCoordinatorMemory Code = "coordinator_memory"
 	// scratch space is short, or map outputs were lost
 	CodeScratch Code = "scratch"
+	// a store answered more than a tenth of the job's requests with 503 or 429
+	CodeThrottled Code = "throttled"
 	// work that could be divided runs in one task or one process
 	CodeOneProcess Code = "one_process"
 	// the history lacks the record of the job, or keeps old ones

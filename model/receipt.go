@@ -103,6 +103,10 @@ type StoreUse struct {
 	Retries      int64 `json:"retries"` // repeated requests, which the other numbers include
 	BytesRead    int64 `json:"bytes_read"`
 	BytesWritten int64 `json:"bytes_written"`
+	// Throttled counts the requests that got 503 or 429. ThrottledBy names up to three of the stores that gave these
+	// answers, as in "s3://landing, s3://mart".
+	Throttled   int64  `json:"throttled,omitempty"`
+	ThrottledBy string `json:"throttled_by,omitempty"`
 }
 
 // Add adds the numbers of o.
@@ -114,6 +118,8 @@ func (u *StoreUse) Add(o StoreUse) {
 	u.Retries += o.Retries
 	u.BytesRead += o.BytesRead
 	u.BytesWritten += o.BytesWritten
+	u.Throttled += o.Throttled
+	u.ThrottledBy = JoinStores(u.ThrottledBy, o.ThrottledBy)
 }
 
 // Requests returns the number of all requests.

@@ -579,6 +579,7 @@ type Progress struct {
 	Rows    int64 // rows read (map, direct) or written (reduce)
 	Bytes   int64 // compressed bytes read (map, direct) or written (reduce)
 	Files   int64
+	Store   StoreUse // its requests so far
 }
 
 // ContentHash is the hash of a set of rows. It does not depend on their order: it consists of sums modulo 2^64 of

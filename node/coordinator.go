@@ -94,6 +94,7 @@ type server struct {
 	health  *transport.Health
 	web     net.Listener // of o.HTTP, or nil
 	jobs    *monitor.Jobs
+	refused func(int64)           // counts throttled requests
 	history *history.History      // of o.History, or nil
 	records coordinator.History   // writes that history
 	ended   func(model.JobStatus) // sends the trace of a job; nil without a receiver
@@ -224,7 +225,7 @@ func (s *server) serve(ctx context.Context) error {
 			serveErr = err
 		}
 	})
-	s.jobs = metrics.Jobs()
+	s.jobs, s.refused = metrics.Jobs(), metrics.Throttled()
 	s.elected = metrics.Cluster(s.watched())
 	wg.Go(func() {
 		defer stop()
@@ -300,6 +301,7 @@ const coordinatorMemory = 1 << 30
 func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	set := stores.New(process.CoordinatorStores(min(s.o.Memory, coordinatorMemory)))
 	defer func() { err = errors.Join(err, set.Close()) }()
+	set.CountThrottled(s.refused)
 	files := work.New(work.Config{
 		Site: plan.Site{FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0),
 			Execution: model.ExecutionStaged, DuckDB: (&process.DuckDB{Path: s.o.DuckDB}).Find, Cluster: true},

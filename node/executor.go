@@ -158,6 +158,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	health := transport.RegisterHealth(srv)
 	buffers := process.LimitedBuffers(budget)
 	set := process.OpenStores(budget)
+	set.CountThrottled(metrics.Throttled())
 	metrics.Resources(space, budget)
 	indexes := process.NewIndexes(space, budget)
 	var up atomic.Bool

@@ -13,9 +13,11 @@ type Config struct {
 	// MaxTries is how often a request is sent before it fails. If it is too small, an ordinary overload of the store
 	// fails a job; if it is too large, a job notices late that the store is unavailable.
 	MaxTries int
-	// TakesTurns does not count a throttled try if another read has succeeded since the last one. It is for a server
-	// that allows so few requests that most of them lose against the others.
-	TakesTurns bool
+	// FewTurns lets a request wait for its turn for as long as others succeed, and not count as hung meanwhile. It is for
+	// a server that allows so few requests that most of them lose against the others.
+	FewTurns bool
+	// OnThrottled, if set, is called for each answer 503 or 429, by any goroutine.
+	OnThrottled func()
 	// FirstPause is the pause before the second try. The pause doubles with every try, up to MaxPause, and is shortened
 	// by a random part of up to one half.
 	FirstPause, MaxPause time.Duration

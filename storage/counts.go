@@ -2,6 +2,9 @@ package storage
 
 import (
 	"context"
+	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/model"
@@ -27,6 +30,9 @@ type Counts struct {
 	Overloads    int64 `json:"overloads"`     // answers 503 and 429, and requests without an answer
 	BytesRead    int64 `json:"bytes_read"`    // of objects
 	BytesWritten int64 `json:"bytes_written"` // of objects
+
+	Throttled   int64  `json:"throttled"`    // answers 503 and 429
+	ThrottledBy string `json:"throttled_by"` // see model.StoreUse
 }
 
 // Use returns the counts in the form of a receipt.
@@ -36,6 +42,7 @@ func (c Counts) Use() model.StoreUse {
 		Writes:  c.Put + c.CreateUpload + c.UploadPart + c.CompleteUpload,
 		Deletes: c.Delete + c.DeleteMany + c.AbortUpload,
 		Retries: c.Retries, BytesRead: c.BytesRead, BytesWritten: c.BytesWritten,
+		Throttled: c.Throttled, ThrottledBy: c.ThrottledBy,
 	}
 }
 
@@ -47,16 +54,38 @@ func (t *Tally) Counts() Counts { return t.snapshot() }
 
 type tallyKey struct{}
 
-// WithTally returns a context whose requests are also counted by t.
+// WithTally returns a context whose requests are counted by t, and still by the tallies of ctx.
 func WithTally(ctx context.Context, t *Tally) context.Context {
-	return context.WithValue(ctx, tallyKey{}, t)
+	return context.WithValue(ctx, tallyKey{}, append(slices.Clip(talliesOf(ctx)), t))
 }
 
-// count updates the counters of the bucket and of the tally in the context.
+func talliesOf(ctx context.Context) []*Tally {
+	tallies, _ := ctx.Value(tallyKey{}).([]*Tally)
+	return tallies
+}
+
+// count updates the counters of the bucket and of the tallies in the context.
 func (b *Bucket) count(ctx context.Context, book func(*counters)) {
 	book(&b.counts)
-	if t, ok := ctx.Value(tallyKey{}).(*Tally); ok {
+	for _, t := range talliesOf(ctx) {
 		book(&t.counters)
+	}
+}
+
+// countThrottled counts an answer 503 or 429.
+func (b *Bucket) countThrottled(ctx context.Context) {
+	name := b.name
+	if b.scheme == HTTP || b.scheme == HTTPS { // the host can follow a user and a password
+		name = name[strings.LastIndexByte(name, '@')+1:]
+	}
+	b.count(ctx, func(c *counters) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.throttled++
+		c.throttledBy = model.JoinStores(c.throttledBy, b.scheme+"://"+name)
+	})
+	if b.cfg.OnThrottled != nil {
+		b.cfg.OnThrottled()
 	}
 }
 
@@ -94,17 +123,29 @@ func (c Counts) combine(d Counts, sign int64) Counts {
 	c.Overloads += sign * d.Overloads
 	c.BytesRead += sign * d.BytesRead
 	c.BytesWritten += sign * d.BytesWritten
+	c.Throttled += sign * d.Throttled
+	c.ThrottledBy = model.JoinStores(c.ThrottledBy, d.ThrottledBy)
+	if c.Throttled == 0 {
+		c.ThrottledBy = ""
+	}
 	return c
 }
 
-// counters are the atomic counters of Counts.
+// counters are the figures of Counts. They may be used concurrently.
 type counters struct {
 	requests                                    [numOps]atomic.Int64
 	retries, overloads, bytesRead, bytesWritten atomic.Int64
+
+	mu          sync.Mutex // guards the following fields
+	throttled   int64
+	throttledBy string
 }
 
 func (c *counters) snapshot() Counts {
-	var out Counts
+	// These come first, so that the requests include all that were throttled.
+	c.mu.Lock()
+	out := Counts{Throttled: c.throttled, ThrottledBy: c.throttledBy}
+	c.mu.Unlock()
 	for i, f := range out.fields() {
 		*f = c.requests[i].Load()
 	}

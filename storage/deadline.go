@@ -99,7 +99,7 @@ func (w *watch) look() {
 	}
 	w.timer.Reset(w.period())
 	// Neither a long download nor the wait for a turn at a slow server means that the attempt hangs.
-	if w.lifted || (w.moved == nil && w.b.cfg.TakesTurns) {
+	if w.lifted || (w.moved == nil && w.b.cfg.FewTurns) {
 		w.calls.Advance()
 		return
 	}

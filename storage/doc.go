@@ -38,6 +38,9 @@
 // while. The timeout of a transfer does that for the transfers of the whole bucket. net/http also repeats a GET or HEAD
 // once, without counting it, if the server closes a reused connection.
 //
+// For five minutes, a try that gets 503 or 429 does not count if the store has served a read, or a request of the same
+// kind, since the previous try.
+//
 // Requests that have another result when they are sent twice:
 //
 //	request          when its answer is lost                            how that is detected

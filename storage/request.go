@@ -19,6 +19,10 @@ import (
 // listPageBytes is about the size of a full page of a listing.
 const listPageBytes = 128 << 10
 
+// maxTurnTime limits how long a throttled request gets further tries because others succeed. The other jobs of a
+// cluster could otherwise keep a job from ending whose prefix the store never serves.
+const maxTurnTime = 5 * time.Minute
+
 // do sends a request until it is answered, within the limits of the configuration. key determines the adaptive limit,
 // bytes the time limit. try sends the request once, with a context of its own. The error is an *Error, or that of ctx.
 func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try func(ctx context.Context) error) error {
@@ -37,13 +41,11 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 	defer meter.Remote(ctx, read)()
 	pause := b.cfg.FirstPause
 	renewed := false
-	maxTries, reads := b.cfg.MaxTries, b.governors.reads.Load()
+	maxTries, served, began := b.cfg.MaxTries, b.governors.servedLike(op), time.Now()
 	for n := 1; ; n++ {
 		err := b.once(ctx, op, key, n, bytes, try)
 		if err == nil {
-			if op == OpGet && b.cfg.TakesTurns {
-				b.governors.reads.Add(1)
-			}
+			b.governors.served[op].Add(1)
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -56,9 +58,12 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 				"run the job again later", e.RetryAfter.Round(time.Second), maxRetryAfter)
 			return e
 		}
-		if now := b.governors.reads.Load(); e.Kind == Throttled && now != reads {
-			maxTries, reads = maxTries+1, now
+		// A store that has served others since the last try works, and this request has only lost its turn.
+		mayWait := b.cfg.FewTurns || time.Since(began) < maxTurnTime
+		if now := b.governors.servedLike(op); e.Kind == Throttled && now != served && mayWait {
+			maxTries, served = maxTries+1, now
 			pause = b.cfg.FirstPause
+			pending.Of(ctx).Advance()
 		}
 		if e.Renewed && !renewed {
 			renewed = true
@@ -82,7 +87,7 @@ func (b *Bucket) Send(ctx context.Context, key string, try func(context.Context)
 // ShareLimits makes the bucket use the adaptive limits of another one on the same server. It must be called before the
 // first request.
 func (b *Bucket) ShareLimits(other *Bucket) {
-	b.governors, b.cfg.TakesTurns = other.governors, other.cfg.TakesTurns
+	b.governors, b.cfg.FewTurns = other.governors, other.cfg.FewTurns
 }
 
 // controlBytes is the size up to which a put is no transfer.
@@ -132,6 +137,9 @@ func (b *Bucket) once(ctx context.Context, op Op, key string, n int, bytes int64
 	case err != nil && (ctx.Err() != nil || asError(err).Kind == Unavailable):
 	case err != nil && IsKind(asError(err), Throttled, Timeout):
 		b.count(ctx, func(c *counters) { c.overloads.Add(1) })
+		if asError(err).Kind == Throttled {
+			b.countThrottled(ctx)
+		}
 		if pause := asError(err).RetryAfter; pause > 0 && pause <= maxRetryAfter {
 			gov.Pause(pause)
 		}
@@ -204,12 +212,16 @@ func wait(ctx context.Context, d time.Duration) error { return clock.Sleep(ctx, 
 // governors are the adaptive limits of a bucket, one for each prefix.
 type governors struct {
 	cfg Config
-	// reads counts the successful reads, if cfg.TakesTurns is set.
-	reads atomic.Int64
+	// served counts the successful requests of each kind.
+	served [numOps]atomic.Int64
 
 	mu       sync.Mutex // guards the maps; not held while waiting
 	prefixes map[string]*govern.Governor
 }
+
+// servedLike returns a number that grows when a read or a request of the given kind succeeds. Other kinds do not count,
+// because a job renews its claim even while it can do nothing else.
+func (g *governors) servedLike(op Op) int64 { return g.served[OpGet].Load() + g.served[op].Load() }
 
 // of returns the limit for a key. Keys with the same first PrefixDepth segments share a limit; if there are too many
 // prefixes, the remaining ones share one.

@@ -152,7 +152,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.List, j.Landing = p.List, p.Landing
 	j.KeyMarker = p.KeyMarker
 	j.Description = p.Description
-	j.Published.Store = p.Store
+	j.Published.Store, j.requests.ofWork = p.Store, model.StoreUse{}
 	j.shapes = j.plannedShapes()
 	j.State, j.Running = model.JobRunning, now
 	return c.sched.Apply(now, scheduler.JobStarted{
@@ -242,6 +242,7 @@ func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
 }
 
 func (f *AttemptFailure) apply(c *Core, j *job, now time.Time) error {
+	j.requests.unrecorded.Add(j.progress[f.Attempt].Store)
 	delete(j.progress, f.Attempt)
 	j.noteFailure(now, &f.Failure)
 	if a, runs := c.sched.Timed(f.Attempt); runs {
@@ -274,6 +275,7 @@ func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
 	// An output that the stage already contains was offered again by an executor, and is counted only once.
 	if _, known := c.sched.Attempt(id); known && j.Stages[id.Task.Stage].result(id) == nil {
 		o := &m.Output
+		j.requests.ofTasks.Add(o.Store)
 		c.noteAttemptStats(j, id, attemptStats{o.InRows, o.InBytes, o.Spills, o.SpilledBytes, o.Work}, now)
 	}
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: m.On, Bytes: m.Output.Bytes}); err != nil {
@@ -377,6 +379,7 @@ func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
 		}
 		c.noteAttemptStats(j, id, e, now)
 	}
+	j.requests.ofTasks.Add(o.Store)
 	o.Work = model.WorkTime{} // the profile has the sum
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: t.On}); err != nil {
 		return err
@@ -430,6 +433,7 @@ func (c *Core) countTasks(j *job) {
 			j.notePartitions(n)
 		}
 	}
+	j.requests.unrecorded.Add(j.requestsOfAttempts())
 	j.progress = nil
 }
 
@@ -509,6 +513,7 @@ func (c *Core) recordLost(lost *executor) {
 }
 
 func (m *PublishMoved) apply(c *Core, j *job, now time.Time) error {
+	j.requests.ofWork = model.StoreUse{} // the result has them
 	if m.Step == commit.Undo && !m.Result.Committed && j.Stopping == nil {
 		return c.writeAgain(j, now, m.Result.Store)
 	}

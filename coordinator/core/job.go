@@ -95,6 +95,7 @@ type job struct {
 	pubAction       commit.Action     // decision of the publication that is not carried out yet
 	pubFailure      *model.Failure    // of the last publish step that failed
 	progress        map[model.AttemptID]model.Progress
+	requests        requestSums
 	fullDisks       fullDisks
 	deferred        bool              // it waits for scratch space, as far as its watchers know
 	lastFailed      string            // message of the newest failed attempt since a task was done

@@ -152,6 +152,7 @@ func (j *job) finalNotes(r *model.Receipt) model.Notes {
 	if j.hasChanged() {
 		notes = slices.Concat(j.outdatedNotes(), layout.RemovalNotes(r.Removed), notes)
 	}
+	notes = slices.Concat(notes, j.requests.with(r.Store).ThrottlingNotes())
 	if len(j.Published.Notes) > 0 {
 		notes = model.ShortNotes(slices.Concat(notes, j.Published.Notes))
 	}

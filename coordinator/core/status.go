@@ -23,6 +23,9 @@ func (c *Core) status(first *job) model.JobStatus {
 		s.SetWaiting(why)
 	}
 	if !j.State.Terminal() {
+		if text := j.requestsSoFar().Throttling(); text != "" {
+			s.Detail = strings.TrimPrefix(s.Detail+"; "+text, "; ")
+		}
 		if j.Final == nil {
 			s.Stages = c.stageStatuses(j)
 		}

@@ -182,6 +182,13 @@ func (o Options) open() (*embedded, error) {
 	if o.Compaction != nil {
 		e.cache = o.Compaction.Cache
 	}
+	if o.Metrics != nil {
+		count := o.Metrics.Throttled()
+		e.stores.CountThrottled(count)
+		if o.Compaction != nil { // its files were examined with other stores
+			count(o.Compaction.Store.Throttled)
+		}
+	}
 	return e, nil
 }
 

@@ -42,6 +42,8 @@ var sections = []struct {
 		func(m Metrics) { m.Jobs() }},
 	{"Attempts", "The work of tasks", "Executors serve these, and a `--metrics-file` has them for a job in one " +
 		"process. A task that is repeated\ncounts again.", func(m Metrics) { m.Attempts(nil) }},
+	{"Throttled", "Object stores", "Coordinators and executors serve this, each for its own requests. A " +
+		"`--metrics-file` has it, too.", func(m Metrics) { m.Throttled() }},
 	{"Resources", "Memory and scratch space", "Executors serve these.", func(m Metrics) { m.Resources(disk{}, 1) }},
 	{"Protect", "Access", "Coordinators and executors serve these.",
 		func(m Metrics) { m.Protect(&transport.Protection{}) }},

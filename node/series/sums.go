@@ -58,6 +58,10 @@ func add(sum model.Receipt, next *model.Receipt) model.Receipt {
 	sum.LaterFiles = next.LaterFiles
 	sum.Table = addTables(sum.Table, next.Table)
 	sum.Store.Add(next.Store)
+	if sum.Store.Throttling() != "" { // one note with the sums replaces those of the jobs
+		others := slices.DeleteFunc(sum.AllNotes(), func(n model.Note) bool { return n.Code == model.CodeThrottled })
+		sum.SetNotes(append(others, sum.Store.ThrottlingNotes()...))
+	}
 	sum.Removed = removal.Add(sum.Removed, next.Removed)
 	if next.Nothing != "" { // another process has merged or removed the files
 		return sum

@@ -40,8 +40,11 @@ type finding struct {
 	query   *command // finds the frequent value, or nil
 }
 
-// gainText returns the expected gain of a finding.
+// gainText returns the expected gain of a finding; "" if it has no estimate.
 func gainText(f *advice.Finding, r *history.Record) string {
+	if f.Gain == 0 {
+		return ""
+	}
 	kind := "about"
 	all := r.Ended.Sub(r.Submitted).Seconds()
 	if f.AtMost {

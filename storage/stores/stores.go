@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/weburl"
@@ -37,6 +38,8 @@ type Set struct {
 	opt Options
 	web webstore.Hosts
 
+	onThrottled atomic.Pointer[func(int64)]
+
 	mu      sync.Mutex // guards the following fields; not held while a bucket is opened or a source is called
 	buckets map[string]*entry
 	sources []grant.Source
@@ -60,8 +63,17 @@ func New(opt Options) *Set {
 		opt.Config.Connections = processPool()
 	}
 	opt.S3.MaxConnections = opt.Config.MaxInFlight
-	return &Set{opt: opt, buckets: map[string]*entry{}}
+	s := &Set{opt: opt, buckets: map[string]*entry{}}
+	s.opt.Config.OnThrottled = func() {
+		if count := s.onThrottled.Load(); count != nil {
+			(*count)(1)
+		}
+	}
+	return s
 }
+
+// CountThrottled makes the set pass the answers 503 and 429 of all its buckets to a counter from now on.
+func (s *Set) CountThrottled(count func(n int64)) { s.onThrottled.Store(&count) }
 
 // Accept makes the set use the grants of a source from now on.
 func (s *Set) Accept(source grant.Source) {

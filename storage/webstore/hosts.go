@@ -36,7 +36,7 @@ func (h *Hosts) of(u storage.URL, c storage.Config) (*host, error) {
 	}
 	c.MaxInFlight = min(c.MaxInFlight, maxConnections)
 	c.StartInFlight, c.PrefixDepth = c.MaxInFlight, 0
-	c.TakesTurns = true
+	c.FewTurns = true
 	requests, err := storage.New(u.Scheme, name, &Store{}, c, nil)
 	if err != nil {
 		return nil, err

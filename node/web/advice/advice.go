@@ -81,7 +81,7 @@ func (j job) rewroteMost() bool {
 	return c.Changes != nil && 2*c.Changes.RewrittenFiles > c.FilesOut
 }
 
-// Of returns what delayed a job that has succeeded, the largest gain first.
+// Of returns what delayed a job that has succeeded: a store that throttled it, and then the largest gain first.
 func Of(r *history.Record) []Finding {
 	if r.State != model.JobSucceeded || r.Receipt == nil {
 		return nil
@@ -94,7 +94,7 @@ func Of(r *history.Record) []Finding {
 	}
 	found = slices.DeleteFunc(found, func(f Finding) bool { return f.Gain < max(leastShare*j.seconds, leastSeconds) })
 	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Gain, a.Gain) })
-	return found
+	return append(j.throttled(), found...)
 }
 
 // Otherwise describes a job that has succeeded, and for which Of finds no delay.

@@ -229,3 +229,12 @@ func TestSkewNamesItsColumnsAndAQuery(t *testing.T) {
 		}
 	}
 }
+
+func TestAThrottlingStoreIsTheFirstFinding(t *testing.T) {
+	r := skewed(byKey, 1<<30)
+	r.Receipt.Store = model.StoreUse{Writes: 770, Throttled: 440, ThrottledBy: "s3://mart"}
+	const want = "s3://mart answered 440 of 770 requests"
+	if found := Of(r); len(found) < 2 || !strings.Contains(found[0].Evidence.String(), want) {
+		t.Errorf("got %+v, want %q before the other findings", found, want)
+	}
+}

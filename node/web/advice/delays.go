@@ -39,6 +39,22 @@ func (j job) planning() Finding {
 	return f
 }
 
+// throttled finds a store that has refused many requests. The pauses after them can be part of every other delay, so
+// they have no gain of their own.
+func (j job) throttled() []Finding {
+	use := j.Receipt.Store
+	if use.Throttling() == "" {
+		return nil
+	}
+	return []Finding{{
+		Title: "The store throttled the job",
+		Evidence: text("%v answered %v of %v with 503 or 429, and the job paused before it repeated them.",
+			literal(use.ThrottledBy), units.Count(use.Throttled), units.Counted(use.Requests(), "request")),
+		Remedy: text("Run fewer jobs on this store at a time, or have its request limit raised: more threads or " +
+			"executors do not help."),
+	}}
+}
+
 // queued finds the time in which tasks could begin and had no executor.
 func (j job) queued() Finding {
 	if len(j.Stages) == 0 || j.Stages[0].Started.IsZero() || j.Started.IsZero() || j.local() {

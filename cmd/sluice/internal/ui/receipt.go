@@ -293,6 +293,9 @@ func requests(u model.StoreUse) string {
 	if u.Retries > 0 {
 		s += ", " + Count(u.Retries) + " of them repeated"
 	}
+	if u.Throttled > 0 {
+		s += ", " + Count(u.Throttled) + " throttled"
+	}
 	return s
 }
 

@@ -2927,7 +2927,11 @@ type StoreUse struct {
 	// Bytes of objects that were read.
 	BytesRead int64 `protobuf:"varint,6,opt,name=bytes_read,json=bytesRead" json:"bytes_read,omitempty"`
 	// Bytes of objects that were written.
-	BytesWritten  int64 `protobuf:"varint,7,opt,name=bytes_written,json=bytesWritten" json:"bytes_written,omitempty"`
+	BytesWritten int64 `protobuf:"varint,7,opt,name=bytes_written,json=bytesWritten" json:"bytes_written,omitempty"`
+	// Number of requests that got 503 or 429.
+	Throttled int64 `protobuf:"varint,133,opt,name=throttled" json:"throttled,omitempty"`
+	// Up to three of the stores that gave these answers, as in "s3://landing, s3://mart".
+	ThrottledBy   string `protobuf:"bytes,134,opt,name=throttled_by,json=throttledBy" json:"throttled_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3011,6 +3015,20 @@ func (x *StoreUse) GetBytesWritten() int64 {
 	return 0
 }
 
+func (x *StoreUse) GetThrottled() int64 {
+	if x != nil {
+		return x.Throttled
+	}
+	return 0
+}
+
+func (x *StoreUse) GetThrottledBy() string {
+	if x != nil {
+		return x.ThrottledBy
+	}
+	return ""
+}
+
 // Progress is the progress of a running attempt. It is shown to users.
 type Progress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3021,7 +3039,9 @@ type Progress struct {
 	// Bytes read (map, direct) or written (reduce).
 	Bytes int64 `protobuf:"varint,3,opt,name=bytes" json:"bytes,omitempty"`
 	// Number of staged files.
-	Files         int64 `protobuf:"varint,4,opt,name=files" json:"files,omitempty"`
+	Files int64 `protobuf:"varint,4,opt,name=files" json:"files,omitempty"`
+	// The requests of the attempt so far.
+	Store         *StoreUse `protobuf:"bytes,133,opt,name=store" json:"store,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3082,6 +3102,13 @@ func (x *Progress) GetFiles() int64 {
 		return x.Files
 	}
 	return 0
+}
+
+func (x *Progress) GetStore() *StoreUse {
+	if x != nil {
+		return x.Store
+	}
+	return nil
 }
 
 // KeySample is the sort key of one row of a map output.
@@ -3448,7 +3475,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
 	"\awriting\x18\x03 \x01(\x01R\awriting\x12\x18\n" +
 	"\awaiting\x18\x04 \x01(\x01R\awaiting\x12\x1c\n" +
-	"\tcomputing\x18\x05 \x01(\x01R\tcomputing\"\xc6\x01\n" +
+	"\tcomputing\x18\x05 \x01(\x01R\tcomputing\"\x89\x02\n" +
 	"\bStoreUse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\x03R\x05reads\x12\x14\n" +
 	"\x05lists\x18\x02 \x01(\x03R\x05lists\x12\x16\n" +
@@ -3457,12 +3484,15 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\aretries\x18\x05 \x01(\x03R\aretries\x12\x1d\n" +
 	"\n" +
 	"bytes_read\x18\x06 \x01(\x03R\tbytesRead\x12#\n" +
-	"\rbytes_written\x18\a \x01(\x03R\fbytesWritten\"\x80\x01\n" +
+	"\rbytes_written\x18\a \x01(\x03R\fbytesWritten\x12\x1d\n" +
+	"\tthrottled\x18\x85\x01 \x01(\x03R\tthrottled\x12\"\n" +
+	"\fthrottled_by\x18\x86\x01 \x01(\tR\vthrottledBy\"\xb2\x01\n" +
 	"\bProgress\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x14\n" +
-	"\x05files\x18\x04 \x01(\x03R\x05files\"\x94\x01\n" +
+	"\x05files\x18\x04 \x01(\x03R\x05files\x120\n" +
+	"\x05store\x18\x85\x01 \x01(\v2\x19.sluice.model.v1.StoreUseR\x05store\"\x94\x01\n" +
 	"\tKeySample\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.sluice.model.v1.PartitionKeyR\tpartition\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x10\n" +
@@ -3564,12 +3594,13 @@ var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	25, // 39: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
 	18, // 40: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
 	34, // 41: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	32, // 42: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	26, // 42: sluice.model.v1.Progress.store:type_name -> sluice.model.v1.StoreUse
+	32, // 43: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
