@@ -1,5 +1,7 @@
 package main
 
+import "fmt"
+
 // The advice about deletes, upserts and duplicates.
 
 // repeatedOrders writes the dataset mart, in which the id 1 has two rows.
@@ -52,6 +54,17 @@ var _ = addAdvice(
 		for _, verb := range []string{"repartition", "convert", "compact"} {
 			s.wantSaid(s.must(verb+" -h"), "--newest-by", true)
 		}
+	}},
+	advice{"a delete without a part of its key", "take the column out of --unique-by", func(s *scene) {
+		const job = `repartition %s --out mart --mode upsert --delete-where "op = 'D'" --unique-by %s`
+		s.write("1.csv", "op,id,city\nI,1,Graz\nI,2,Linz\nI,3,Wels\n")
+		s.write("2.csv", "op,id,city\nD,1,\n")
+		s.write("3.csv", "op,id,city\nD,2,\n")
+		s.write("gone.csv", "id\n1\n")
+		s.must(fmt.Sprintf(job, "1.csv", "city,id"))
+		s.told(fmt.Sprintf(job, "2.csv", "city,id")).follow("--matching", "mart --matching gone.csv")
+		s.wantSaid(s.must(fmt.Sprintf(job, "3.csv", "id")), s.says, false)
+		s.wantInMart("city", "3|Wels")
 	}},
 	advice{"the command dedupe", "` keeps one row of each key", func(s *scene) {
 		s.repeatedOrders()
