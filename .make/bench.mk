@@ -60,6 +60,10 @@ bench-spot: build ## Check that jobs end on slow links while executors are kille
 bench-size: build ## Check 12 GB on three executors with 1 GiB each, one of them killed; needs root, and 36 GB in BENCH_WORK
 	$(PYTHON3) bench/size.py $(BIN)/sluice $(or $(BENCH_WORK),bench/data) $(ARGS)
 
+.PHONY: bench-large
+bench-large: build tool-duckdb ## Check five jobs of 2 GB from bucket to bucket with 32 threads, against release 0.8.0; needs 10 GB in BENCH_WORK
+	$(PYTHON3) bench/large.py --sluice $(BIN)/sluice --duckdb $(BIN)/duckdb $(call bench-flags,WORK) $(ARGS)
+
 .PHONY: bench-tables
 bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of Iceberg and Delta tables with Spark, iceberg-go and deltalake
 	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice $(ARGS) \

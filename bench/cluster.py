@@ -33,7 +33,7 @@ class Cluster:
     """
 
     def __init__(self, sluice: str, directory: Path, threads: int, executor_flags: Sequence[str] = (),
-                 memory: str = EXECUTOR_MEMORY) -> None:
+                 memory: str = EXECUTOR_MEMORY, environment: dict[str, str] | None = None) -> None:
         self.sluice = sluice
         self.directory = directory
         # Fewer threads than executors means one thread each: more than cores, but no executor without.
@@ -41,6 +41,7 @@ class Cluster:
         self.executors = EXECUTORS
         self.executor_flags = executor_flags
         self.memory = memory
+        self.environment = environment
         self.processes: list[subprocess.Popen[bytes]] = []
         self.address = f"127.0.0.1:{free_port()}"
 
@@ -73,7 +74,7 @@ class Cluster:
     def _start(self, *arguments: str) -> None:
         with open(self._log(len(self.processes)), "wb") as log:
             self.processes.append(subprocess.Popen(self._command(arguments), stdin=subprocess.DEVNULL, stdout=log,
-                                                   stderr=log, start_new_session=True))
+                                                   stderr=log, start_new_session=True, env=self.environment))
 
     def _command(self, arguments: Sequence[str]) -> list[str]:
         """The command that starts the next process."""

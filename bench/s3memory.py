@@ -8,7 +8,9 @@ import hashlib
 import re
 import time
 import uuid
+from collections.abc import Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from xml.sax.saxutils import escape, unescape
 
 NAME = "lake"
@@ -17,12 +19,36 @@ HIGHEST = "\U0010ffff"  # sorts after every character of a key
 
 
 @dataclass(frozen=True)
+class Extent:
+    """Some bytes of a file, for bodies that are too large for memory."""
+
+    path: Path
+    start: int
+    size: int
+
+    def __len__(self) -> int:
+        return self.size
+
+    def __getitem__(self, part: slice) -> Extent:
+        start, end, _ = part.indices(self.size)
+        return Extent(self.path, self.start + start, max(end - start, 0))
+
+    def __bytes__(self) -> bytes:
+        with open(self.path, "rb") as file:
+            file.seek(self.start)
+            return file.read(self.size)
+
+
+Body = bytes | Extent
+
+
+@dataclass(frozen=True)
 class Request:
     method: str
     key: str
     query: dict[str, str]
     headers: dict[str, str]  # with names in lower case
-    body: bytes
+    body: Body
 
     def metadata(self) -> dict[str, str]:
         return {name: value for name, value in self.headers.items() if name.startswith("x-amz-meta-")}
@@ -32,13 +58,13 @@ class Request:
 class Answer:
     kind: str  # of the request, for reports
     status: int
-    body: bytes = b""
+    body: Body = b""
     headers: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
 class Object:
-    body: bytes
+    body: Body
     etag: str
     modified: float
     metadata: dict[str, str]
@@ -47,7 +73,7 @@ class Object:
 @dataclass
 class Upload:
     metadata: dict[str, str]
-    parts: dict[int, bytes] = field(default_factory=dict)
+    parts: dict[int, Body] = field(default_factory=dict)
 
 
 def element(tag: str, inner: bytes = b"", **fields: object) -> bytes:
@@ -60,8 +86,9 @@ def refusal(kind: str, status: int, code: str) -> Answer:
     return Answer(kind, status, element("Error", Code=code))
 
 
-def etag_of(body: bytes) -> str:
-    return f'"{hashlib.md5(body).hexdigest()}"'
+def etag_of(body: Body) -> str:
+    """A file never changes, so its name and size can stand for its bytes."""
+    return f'"{hashlib.md5(body if isinstance(body, bytes) else repr(body).encode()).hexdigest()}"'
 
 
 class Bucket:
@@ -70,7 +97,7 @@ class Bucket:
         self.keys: list[str] = []  # sorted
         self.uploads: dict[str, Upload] = {}
 
-    def put(self, key: str, body: bytes, metadata: dict[str, str] | None = None) -> str:
+    def put(self, key: str, body: Body, metadata: dict[str, str] | None = None) -> str:
         if key not in self.objects:
             bisect.insort(self.keys, key)
         self.objects[key] = Object(body, etag_of(body), time.time(), metadata or {})
@@ -80,11 +107,14 @@ class Bucket:
         if self.objects.pop(key, None):
             del self.keys[bisect.bisect_left(self.keys, key)]
 
+    def join(self, parts: Sequence[Body]) -> Body:
+        return b"".join(map(bytes, parts))
+
     def answer(self, request: Request) -> Answer:
         if "list-type" in request.query:
             return self.listing(request.query)
         if "delete" in request.query:
-            return self.delete_many(request.body)
+            return self.delete_many(bytes(request.body))
         if "uploads" in request.query or "uploadId" in request.query:
             return self.about_upload(request)
         return self.about_object(request)
@@ -140,7 +170,7 @@ class Bucket:
         upload = self.uploads.pop(name)
         if request.method == "DELETE":
             return Answer("abort", 204)
-        etag = self.put(request.key, b"".join(part for _, part in sorted(upload.parts.items())), upload.metadata)
+        etag = self.put(request.key, self.join([upload.parts[n] for n in sorted(upload.parts)]), upload.metadata)
         return Answer("complete", 200, element("CompleteMultipartUploadResult", ETag=etag))
 
     def about_object(self, request: Request) -> Answer:

@@ -12,16 +12,18 @@ import subprocess
 import tempfile
 import time
 import urllib.parse
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from measure import BenchError
-from s3memory import NAME, Bucket, Request
+from s3memory import NAME, Answer, Bucket, Request
 
 # A connection transfers 80 MB in a second, which are 4 MB in a round trip of 50 ms.
 BYTES_PER_SECOND, BYTES_PER_TRIP = 80e6, 4_000_000
 # The program waits if it has neither run nor sent a request at this many looks in a row.
 QUIET_LOOKS, LOOK_SECONDS = 5, 0.002
+CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,7 @@ class Server:
         self.bucket, self.latency = bucket, latency
         self.found = Visit()
         self.waiting = 0
+        self.steps = 0  # grows whenever something arrives
         self.trip_ends = asyncio.Event()
 
     async def run(self, command: list[str], variables: dict[str, str], timeout: float) -> Visit:
@@ -84,7 +87,7 @@ class Server:
         with tempfile.TemporaryFile("w+", errors="replace") as output:
             program = subprocess.Popen(command, env=variables, stdout=output, stderr=output)
             try:
-                await self.count_trips(program, began + timeout)
+                await self.count_trips([program.pid], lambda: program.poll() is None and time.monotonic() < began + timeout)
             finally:
                 program.kill()
                 program.wait()
@@ -95,12 +98,12 @@ class Server:
                 raise BenchError(f"{' '.join(command)} ended with {program.returncode}: {output.read()[-400:]}")
         return self.found
 
-    async def count_trips(self, program: subprocess.Popen[bytes], deadline: float) -> None:
+    async def count_trips(self, pids: Iterable[int], goes_on: Callable[[], bool]) -> None:
         quiet = 0
-        while program.poll() is None and time.monotonic() < deadline:
-            seen = len(self.found.log)
+        while goes_on():
+            seen = self.steps
             await asyncio.sleep(LOOK_SECONDS)
-            waits = self.latency is None and self.waiting and seen == len(self.found.log) and not is_busy(program.pid)
+            waits = self.latency is None and self.waiting and seen == self.steps and not any(map(is_busy, pids))
             quiet = quiet + 1 if waits else 0
             if quiet == QUIET_LOOKS:
                 self.trip_ends.set()
@@ -116,13 +119,12 @@ class Server:
                 size = len(request.body) + len(body)
                 self.found.log.append(Logged(self.found.trips, answer.kind, urllib.parse.unquote(target), size))
                 await self.hold_back(size)
-                headers = {"Content-Length": str(len(answer.body)), **answer.headers}
-                lines = [f"HTTP/1.1 {answer.status} -", *(f"{name}: {value}" for name, value in headers.items())]
-                writer.write("\r\n".join(lines).encode() + b"\r\n\r\n" + body)
+                writer.write(head_of(answer) + bytes(body))
         except (asyncio.IncompleteReadError, ConnectionError, asyncio.CancelledError):
             writer.close()
 
     async def hold_back(self, size: int) -> None:
+        self.steps += 1
         self.waiting += 1
         self.found.peak = max(self.found.peak, self.waiting)
         if self.latency is None:
@@ -135,12 +137,23 @@ class Server:
 
 async def receive(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> tuple[str, Request]:
     """The next request of a connection, and its path with the query."""
-    first, *lines = (await reader.readuntil(b"\r\n\r\n")).decode().strip().split("\r\n")
+    target, request = parse(await reader.readuntil(b"\r\n\r\n"))
+    if "expect" in request.headers:
+        writer.write(CONTINUE)
+    return target, replace(request, body=await reader.readexactly(int(request.headers.get("content-length", 0))))
+
+
+def parse(head: bytes) -> tuple[str, Request]:
+    """The path with the query, and the request without its body."""
+    first, *lines = head.decode().strip().split("\r\n")
     headers = {name.lower(): value.strip() for name, _, value in (line.partition(":") for line in lines)}
-    if "expect" in headers:
-        writer.write(b"HTTP/1.1 100 Continue\r\n\r\n")
-    body = await reader.readexactly(int(headers.get("content-length", 0)))
     method, target, _ = first.split()
     path, _, query = target.partition("?")
     key = urllib.parse.unquote(path)[len(f"/{NAME}/"):]
-    return target, Request(method, key, dict(urllib.parse.parse_qsl(query, keep_blank_values=True)), headers, body)
+    return target, Request(method, key, dict(urllib.parse.parse_qsl(query, keep_blank_values=True)), headers, b"")
+
+
+def head_of(answer: Answer) -> bytes:
+    headers = {"Content-Length": str(len(answer.body)), **answer.headers}
+    lines = [f"HTTP/1.1 {answer.status} -", *(f"{name}: {value}" for name, value in headers.items())]
+    return "\r\n".join(lines).encode() + b"\r\n\r\n"

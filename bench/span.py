@@ -20,7 +20,7 @@ import struct
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -43,10 +43,10 @@ def share_one_core() -> None:
 
 
 class Processes:
-    """A process and those that it starts."""
+    """Some processes and those that they start."""
 
-    def __init__(self, pid: int) -> None:
-        self.times = {pid: 0.0}
+    def __init__(self, pids: Iterable[int]) -> None:
+        self.times = dict.fromkeys(pids, 0.0)
         self.seen: set[str] = set()
         self.files: dict[str, int] = {}
 
@@ -81,10 +81,10 @@ class Processes:
             os.close(file)
 
 
-def sample(pid: int, cores: int, ended: Callable[[], bool]) -> list[Sample]:
-    """Observes a process from now on."""
+def sample(pids: Iterable[int], cores: int, ended: Callable[[], bool]) -> list[Sample]:
+    """Observes some processes from now on."""
     samples = []
-    with contextlib.closing(Processes(pid)) as processes:
+    with contextlib.closing(Processes(pids)) as processes:
         start = used = processes.cpu()
         while not ended():
             now = processes.cpu()
@@ -107,6 +107,11 @@ def busy(samples: list[Sample]) -> float | None:
     return round(cpu(samples) / span(samples), 1) if samples else None
 
 
+def tenths(samples: list[Sample]) -> list[float | None]:
+    used = cpu(samples)
+    return [busy([s for s in samples if i < 10 * s.at / used <= i + 1]) for i in range(10)]
+
+
 def estimate(cores: int, program: Program) -> Usage:
     """Runs a program on one core. The wall time is its span, and the memory is not measured."""
     command = program if isinstance(program, list) else [sys.executable, "-u", "-c", "\n".join(
@@ -122,7 +127,7 @@ def estimate(cores: int, program: Program) -> Usage:
         def ended() -> bool:
             return bool(select.select([answers], [], [], 0)[0]) if answers else child.poll() is not None
 
-        samples = sample(child.pid, cores, ended)
+        samples = sample([child.pid], cores, ended)
         child.communicate(b"\n")
     if child.returncode:
         raise ProcessFailed(child.returncode, command, cpu(samples), Path("log").read_text()[-2000:])
@@ -132,11 +137,9 @@ def estimate(cores: int, program: Program) -> Usage:
 def main(cores: int, command: list[str]) -> None:
     child = subprocess.Popen(command, env=os.environ | {"GOMAXPROCS": str(cores)}, preexec_fn=share_one_core,
                              stdout=subprocess.DEVNULL)
-    samples = sample(child.pid, cores, lambda: child.poll() is not None)
-    used = cpu(samples)
-    tenths = [busy([s for s in samples if i < 10 * s.at / used <= i + 1]) for i in range(10)]
-    print(json.dumps({"exit": child.returncode, "cpu": round(used, 2), "span": round(span(samples), 2),
-                      "busy": busy(samples), "tenths": tenths}))
+    samples = sample([child.pid], cores, lambda: child.poll() is not None)
+    print(json.dumps({"exit": child.returncode, "cpu": round(cpu(samples), 2), "span": round(span(samples), 2),
+                      "busy": busy(samples), "tenths": tenths(samples)}))
 
 
 if __name__ == "__main__":
