@@ -41,6 +41,21 @@ func Run(ctx context.Context, fsys vfs.FS, spec model.JobSpec, opt verify.Option
 		a.readForms(ctx)
 		b.readForms(ctx)
 	}
+	if err := openBoth(ctx, a, b); err != nil {
+		return nil, err
+	}
+	var inputs [2]verify.Input
+	for i, s := range sides {
+		if inputs[i], err = s.input(ctx); err != nil {
+			return nil, err
+		}
+	}
+	opt.Select, opt.Exclude = comparedColumns(a)
+	return verify.Compare(ctx, fsys, inputs, opt)
+}
+
+// openBoth opens the datasets, first the one that gives its types to the other.
+func openBoth(ctx context.Context, a, b *side) error {
 	order := [2]*side{a, b}
 	if b.rank() < a.rank() {
 		order = [2]*side{b, a}
@@ -51,17 +66,14 @@ func Run(ctx context.Context, fsys vfs.FS, spec model.JobSpec, opt verify.Option
 			selections = selectionsOfSecond(a, b)
 		}
 		if err := s.open(ctx, order[1-i], selections); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	var inputs [2]verify.Input
-	for i, s := range sides {
-		if inputs[i], err = s.input(ctx); err != nil {
-			return nil, err
-		}
+	if a.planned.LeavesOutFiles() && !a.AllFooters && !a.hasLeavesOf(b) { // a job with --merge-schema has seen all files
+		a.AllFooters, a.planned, b.planned = true, nil, nil
+		return openBoth(ctx, a, b)
 	}
-	opt.Select, opt.Exclude = comparedColumns(a)
-	return verify.Compare(ctx, fsys, inputs, opt)
+	return nil
 }
 
 // newSides returns the two datasets with their jobs. Only the first one gets the options that select or change rows.

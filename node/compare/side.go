@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
@@ -21,6 +23,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -143,6 +146,17 @@ func (s *side) open(ctx context.Context, other *side, selections [][]string) (er
 		}
 	}
 	return verify.Advise(first, s.advice)
+}
+
+// hasLeavesOf reports whether an open dataset has each leaf that the files of another one store, with the same type.
+func (s *side) hasLeavesOf(other *side) bool {
+	name := func(leaf *schema.Column) string {
+		return description.Path(leaf) + " " + existing.TypeName(leaf.SchemaNode())
+	}
+	own, inPaths := lists.Set(lists.Of(parquet.Leaves(s.planned.Schema.Columns), name)), other.pathColumns()
+	return !slices.ContainsFunc(parquet.Leaves(other.planned.Schema.Columns), func(leaf *schema.Column) bool {
+		return !own[name(leaf)] && !slices.Contains(inPaths, leaf.ColumnPath()[0])
+	})
 }
 
 // pathColumns returns the columns that directory names make, under their new names once the dataset is open.

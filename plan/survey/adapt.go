@@ -18,7 +18,8 @@ func (s *Survey) WithJob(ctx context.Context, job compiled.Job) (*Survey, error)
 	job.JSONRows = cmp.Or(job.JSONRows, s.footers.JSONRows())
 	job.CSVTrim, job.Types = s.Job.CSVTrim, s.Job.Types
 	job.MergeSchema = job.MergeSchema || s.Job.MergeSchema
-	return decide(ctx, &Request{FS: s.fs, Job: job, Purpose: s.purpose}, s.footers, widen.Recoded{})
+	r := &Request{FS: s.fs, Job: job, Purpose: s.purpose, ruledOut: s.ruledOut}
+	return decide(ctx, r, s.footers, widen.Recoded{})
 }
 
 // WithNotes returns the survey with more notes.

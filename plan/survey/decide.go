@@ -15,7 +15,8 @@ import (
 // decide runs the steps for the schema and the partitioning, and selects the partitions that the job drops.
 func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Recoded) (*Survey, error) {
 	s := &Survey{Job: r.Job, Skipped: slices.Concat(r.Skipped, in.Skipped), Stored: r.Output.Stored, Landing: r.Landing,
-		Compacted: r.Compacted, Unified: r.Unified, Table: r.Output.Table, fs: r.FS, purpose: r.Purpose, footers: in}
+		Compacted: r.Compacted, Unified: r.Unified, Table: r.Output.Table, fs: r.FS, purpose: r.Purpose, footers: in,
+		ruledOut: r.ruledOut}
 	o := schemas.Options{Job: &s.Job, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
 		Shown: r.Shown, OneOfMany: r.OneOfMany}
 	own, err := schemas.Join(o, in)

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -35,6 +36,15 @@ const (
 	sampleGrowth = 8
 )
 
+// NoRows is the Request.Needed of a reader that wants only the columns.
+const NoRows = "\x00"
+
+// LeavesOutFiles reports whether a condition has ruled out some files of the input.
+func (s *Survey) LeavesOutFiles() bool { return len(s.ruledOut) > 0 }
+
+// condition returns what all rows meet that the job needs.
+func (r *Request) condition() string { return cmp.Or(r.Needed, r.Job.Where) }
+
 // pruning decides which files of a listing are opened.
 type pruning struct {
 	all []parquet.Found
@@ -52,9 +62,7 @@ func (p *pruning) isRuledOut(f parquet.Found) bool { return p.ruledOut[f.Path] }
 func (r *Request) mayPrune(l listing.Listing) bool {
 	job := &r.Job
 	switch {
-	case job.Where == "" || job.From != compiled.AllFiles || r.Table != nil || r.Landing != nil || r.OneOfMany:
-		return false
-	case r.Purpose != schemas.ForFiles && r.Purpose != schemas.ForRows:
+	case r.condition() == "" || job.From != compiled.AllFiles || r.Table != nil || r.Landing != nil || r.OneOfMany:
 		return false
 	case job.Prefer == model.PreferFile: // any file can contradict its directory
 		return false
@@ -71,7 +79,7 @@ func (r *Request) mayPrune(l listing.Listing) bool {
 
 // guessPruning applies a condition to the names of files; nil if they rule out no file. The survey reports what is
 // wrong with the names or the condition.
-func guessPruning(job *compiled.Job, files []parquet.Found) *pruning {
+func guessPruning(job *compiled.Job, where string, files []parquet.Found) *pruning {
 	paths := listing.RelPaths(files)
 	types, _ := job.HiveColumns()
 	found, _ := hive.Columns(paths, types, true)
@@ -81,7 +89,7 @@ func guessPruning(job *compiled.Job, files []parquet.Found) *pruning {
 		return nil
 	}
 	columns := schema.NewSchema(root)
-	mayHold := pathTest(job.Where, columns, parquet.ColumnNames(columns))
+	mayHold := pathTest(where, columns, parquet.ColumnNames(columns))
 	p := &pruning{all: files, ruledOut: map[string]bool{}, refused: map[string]bool{}, sampled: sampledFiles}
 	for _, f := range files {
 		if !mayHold(f.RelPath) {
@@ -182,7 +190,8 @@ func runPruned(ctx context.Context, r Request, l listing.Listing, p *pruning) (*
 		unplanned = lists.Count(p.all[r.FirstFiles:], p.isWanted)
 		p.all = p.all[:r.FirstFiles]
 	}
-	if r.Purpose == schemas.ForFiles && r.Job.MergeSchema { // for other purposes it is not the user's choice
+	// For other purposes, the option does not show the user's choice.
+	if r.AllFooters || (r.Purpose == schemas.ForFiles && r.Job.MergeSchema) {
 		p.sampled = len(p.all)
 	}
 	for {
@@ -217,7 +226,7 @@ func (p *pruning) revise(ctx context.Context, r *Request, s *Survey, failure err
 	case failure != nil: // the other files can have the column or the type that an option needs
 		reason := model.AsFailure(failure, model.ReasonIO).Reason
 		return (reason == model.ReasonUser || reason == model.ReasonInput) && p.sampleMore(len(p.all))
-	case p.correct(s):
+	case p.correct(s, cmp.Or(r.Needed, s.Job.Where)): // the survey has resolved renamed columns
 		return true
 	case p.read.HasOpenForms():
 		return p.sampleMore(p.sampled * sampleGrowth)

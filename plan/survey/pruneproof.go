@@ -27,6 +27,9 @@ import (
 // pathTest returns a function that reports whether a condition can be true for a row of a file, if the columns with
 // some names have the values of its directories.
 func pathTest(where string, columns *schema.Schema, names []string) func(relPath string) bool {
+	if where == NoRows {
+		return func(string) bool { return false }
+	}
 	test := scope.PathTest{Columns: columns}
 	if e, err := filter.Parse(where); err == nil {
 		if e = e.Relaxed(names); e != nil {
@@ -46,12 +49,16 @@ func pathTest(where string, columns *schema.Schema, names []string) func(relPath
 
 // correct takes back the files that the condition does not rule out with the types of a survey, and reports whether
 // there are any.
-func (p *pruning) correct(s *Survey) bool {
+func (p *pruning) correct(s *Survey, where string) bool {
+	e, err := filter.Parse(where)
+	if err != nil { // NoRows, since any other such condition rules out nothing
+		return false
+	}
 	in, columns, before := p.read, s.Schema.Reading(), len(p.ruledOut)
 	// The values of these columns are computed or converted, so they need not be those of the directories.
 	changed := slices.Concat(model.TypedColumns(s.Job.Types), model.DirectoryColumns(s.Schema.TimeParts),
 		model.DirectoryColumns(s.Schema.Derived))
-	compared, _ := s.Job.ComparedColumns() // the survey has parsed the condition
+	compared := e.Columns()
 	names := lists.Filter(lists.Without(hive.Names(in.Files[0].RelPath), changed), func(name string) bool {
 		_, hasPeriods := textvalue.IsPeriod(in.Metadata.ArrowField(name))
 		return slices.Contains(compared, name) && !hasPeriods && !in.Records.HasPeriods(name)
@@ -61,7 +68,7 @@ func (p *pruning) correct(s *Survey) bool {
 		leaf := parquet.LeafIndex(columns, name)
 		return leaf >= 0 && columns.Column(leaf).PhysicalType() == arrowparquet.Types.ByteArray && in.InFiles(name)
 	})
-	mayHold := pathTest(s.Job.Where, columns, names)
+	mayHold := pathTest(where, columns, names)
 	for _, f := range in.Files {
 		isNull := func(name string) bool {
 			_, null, _ := hive.Value(f.RelPath, name)
@@ -89,7 +96,7 @@ func (p *pruning) mayLackColumns(ctx context.Context, r *Request) bool {
 			}
 		}
 	}
-	return r.Purpose == schemas.ForRows && len(p.read.Kinds) > 1
+	return (r.Purpose == schemas.ForRows || r.Purpose == schemas.ForComparison) && len(p.read.Kinds) > 1
 }
 
 // hasAllLeaves reports whether some file of an input has each leaf of a description, with its type. Text has no exact

@@ -54,7 +54,7 @@ type reading struct {
 // the column or the flag.
 func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
 	if r.mayPrune(l) {
-		if p := guessPruning(&r.Job, l.Files); p != nil {
+		if p := guessPruning(&r.Job, r.condition(), l.Files); p != nil {
 			return runPruned(ctx, r, l, p)
 		}
 	}

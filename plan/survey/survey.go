@@ -70,6 +70,12 @@ type Request struct {
 	// Compacted is passed on to the Survey.
 	Compacted Compacted
 
+	// Needed is set for an input of a query: a condition that all rows meet which the query needs, or NoRows. The survey
+	// may leave out files that have no such rows, but filters none.
+	Needed string
+	// AllFooters states that the files which a condition rules out are opened for their columns all the same.
+	AllFooters bool
+
 	// ruledOut has the paths of the files whose directories rule out the condition. Run sets it.
 	ruledOut map[string]bool
 }
@@ -133,6 +139,8 @@ type Survey struct {
 	footers *footers.Input // as they were read
 	around  *siblings.Job  // nil unless the output is a partition of a dataset
 	text    *textInput     // nil unless it is text that a query reads
+	// ruledOut has the paths of the files that the survey has left out.
+	ruledOut map[string]bool
 }
 
 // Compacted describes a compaction.

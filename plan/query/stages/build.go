@@ -137,6 +137,7 @@ func (j *Queries) oneTaskByTotals(s *step) string {
 		all.add(j.volumeOf(t, nil))
 	}
 	switch {
+	case j.leavesOutFiles(): // only the full analysis finds the conditions
 	case s.N == 1 && len(s.By) == 0:
 		return oneTask
 	case s.N > 0 || len(s.By) > 0 || c.Divide:

@@ -86,6 +86,7 @@ type Queries struct {
 	job      compiled.Job
 	output   output.Output
 	inputs   map[string]*survey.Survey
+	needed   map[string]string // survey.Request.Needed of each input
 	forms    footers.FormsFunc // of the output
 	steps    []*step
 	results  map[string]volume // estimates for the results of steps, by the file with their schema
@@ -127,16 +128,13 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 	if err != nil {
 		return nil, err
 	}
-	j, err := lookWithTypes(ctx, c, job, out, nil)
+	j, err := lookAtNeeded(ctx, c, job, out, nil)
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
 	}
 	if types := j.typesOfPartitions(ctx); len(types) > 0 {
-		if c.TempDir, err = os.MkdirTemp(c.TempDir, "typed-"); err != nil {
-			return nil, err
-		}
 		// A query can need the type that the sample shows, as zip > 5 does.
-		if typed, err := lookWithTypes(ctx, c, job, out, types); err == nil {
+		if typed, err := lookAtNeeded(ctx, c, job, out, types); err == nil {
 			j = typed
 		}
 	}
@@ -144,49 +142,61 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 	return j, err
 }
 
-// lookWithTypes is Look with further values of the option type for some inputs.
-func lookWithTypes(ctx context.Context, c Config, job compiled.Job, out output.Output,
-	types map[string][]string) (*Queries, error) {
-	j := &Queries{config: c, job: job, output: out, inputs: map[string]*survey.Survey{}, results: map[string]volume{}}
+// newQueries returns a job of which nothing is known yet. needed has survey.Request.Needed for each input.
+func newQueries(ctx context.Context, c Config, job compiled.Job, out output.Output,
+	needed map[string]string) (j *Queries, err error) {
+	if c.TempDir, err = os.MkdirTemp(c.TempDir, "look-"); err != nil {
+		return nil, err
+	}
+	j = &Queries{config: c, job: job, output: out, inputs: map[string]*survey.Survey{}, needed: needed,
+		results: map[string]volume{}}
 	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return out.Forms(ctx, c.FS, &job) })
+	return j, nil
+}
+
+// bind reads the footers of the inputs, some of which get further values of the option type, and analyses the queries.
+func (j *Queries) bind(ctx context.Context, types map[string][]string) error {
+	job := &j.job
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(job.Inputs)) {
 		t, err := j.lookAtInput(ctx, name, types[name])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		tables = append(tables, t)
 	}
 	j.inputTables = tables
 	if err := j.checkTypes(); err != nil {
-		return nil, err
+		return err
 	}
 	if job.AsOf != "" && !j.readsTable() {
-		return nil, input.NoTableAsOf()
+		return input.NoTableAsOf()
 	}
 	for i := range job.Stages {
 		t, err := j.analyse(ctx, job.Stages[i], tables, job.Stages[i+1:])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		tables = append(tables, t)
 	}
-	if err := j.findReaders(); err != nil {
-		return nil, err
-	}
+	return j.findReaders()
+}
+
+// fitResult surveys the result of the last query.
+func (j *Queries) fitResult(ctx context.Context) error {
 	last := j.steps[len(j.steps)-1]
 	columns := j.columnsRead()
 	j.noteNumbers(columns)
 	j.noteWideDecimals()
 	if err := j.keepInstants(ctx, columns, last); err != nil {
-		return nil, err
+		return err
 	}
 	if err := errors.Join(j.keepGeometries(columns, last), j.keepUnknownSystems(columns, last)); err != nil {
-		return nil, err
+		return err
 	}
 	result, err := j.surveyResult(ctx, last)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	j.Result = result
 	if result.Nothing == "" {
@@ -196,7 +206,7 @@ func lookWithTypes(ctx context.Context, c Config, job compiled.Job, out output.O
 		j.noteUnusedPatterns()
 		err = j.keepForms(columns)
 	}
-	return j, err
+	return err
 }
 
 // surveyResult fits the result of the last step to the output.
@@ -234,7 +244,7 @@ func (j *Queries) lookAtInput(ctx context.Context, name string, types []string) 
 	if len(job.Input) == 1 && !job.MergeSchema { // the files of a dataset with a description are one table
 		job.MergeSchema = existing.IsDescribed(ctx, j.config.FS, job.Input[0])
 	}
-	s, err := j.lookWithTypes(ctx, job)
+	s, err := j.lookWithTypes(ctx, job, j.needed[name])
 	if errors.Is(err, guard.ErrOutIsInput) {
 		return query.Table{}, model.Failf(model.ReasonUser,
 			"out %s is the input %s, and a query cannot write to a dataset that it reads: choose another --out", job.Out, name)
@@ -245,7 +255,7 @@ func (j *Queries) lookAtInput(ctx context.Context, name string, types []string) 
 	field := s.Schema.Input.JSONRows()
 	if job.JSONRows == "" && field != "" && field != name && mentions(j.job.Stages, field) {
 		job.JSONRows = model.JSONRowsNone // a statement reads the list itself
-		if s, err = j.lookWithTypes(ctx, job); err != nil {
+		if s, err = j.lookWithTypes(ctx, job, j.needed[name]); err != nil {
 			return query.Table{}, fmt.Errorf("input %s: %w", name, err)
 		}
 	}

@@ -23,13 +23,14 @@ import (
 // can get the type.
 
 // lookWithTypes returns the survey of an input with the types that apply to it.
-func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job) (*survey.Survey, error) {
+func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, needed string) (*survey.Survey, error) {
 	if err := guard.Paths(&job); err != nil {
 		return nil, err
 	}
 	for {
 		// An input is not fitted to the output, even if that is a table: only the result must have its columns.
-		r := survey.Request{FS: j.config.FS, Job: job, Purpose: schemas.ForQuery, QueryForms: j.forms}
+		r := survey.Request{FS: j.config.FS, Job: job, Purpose: schemas.ForQuery, QueryForms: j.forms, Needed: needed,
+			AllFooters: j.job.MergeSchema}
 		s, err := input.SurveyFor(ctx, r, output.Files(j.output.Dir))
 		unfit := new(footers.TypeError)
 		if len(j.job.Inputs) == 1 || !errors.As(err, &unfit) || !slices.Contains(job.Types, unfit.Option) {
