@@ -38,7 +38,7 @@ class FileBucket(Bucket):
     def new_file(self) -> Path:
         return self.directory / uuid.uuid4().hex
 
-    def join(self, parts: Sequence[Body]) -> Body:
+    def join(self, parts: Sequence[Body]) -> Extent:
         first, *others = (part for part in parts if isinstance(part, Extent))
         with open(first.path, "r+b", buffering=0) as whole:
             whole.seek(0, os.SEEK_END)

@@ -48,6 +48,9 @@ BARS = {"reads": (24, None), "parts": (24, None), "busy cores": (16, None), "spa
 # Footers and samples are smaller. Hundreds of them are read at once, which says nothing about the data.
 SMALLEST_READ = 256 << 10
 
+# Increase it when a change of this script makes saved figures incomparable.
+METHOD = 1
+
 Figures = dict[str, Any]
 
 
@@ -100,7 +103,19 @@ def flight(job: Running) -> Figures:
 
 
 def cores(job: Running) -> Figures:
-    samples = span.sample(job.server.pids, THREADS, job.ended)
+    """The bucket shares the job's core and has priority there. So the job hardly runs while a request waits, and the time
+    that the bucket takes does not lower the number of threads that can run."""
+    def observe() -> list[span.Sample]:
+        bucket = job.server.thread.native_id
+        assert bucket
+        os.sched_setaffinity(bucket, {max(os.sched_getaffinity(0))})
+        with contextlib.suppress(PermissionError):
+            os.setpriority(os.PRIO_PROCESS, bucket, -20)
+            os.setpriority(os.PRIO_PROCESS, 0, -20)  # this thread shares Python's lock with the bucket
+        return span.sample(job.server.pids, THREADS, job.ended)
+
+    with ThreadPoolExecutor(1) as observer:  # its priority ends with it
+        samples = observer.submit(observe).result()
     return {"busy cores": span.busy(samples), "CPU s": round(span.cpu(samples), 2), "span s": round(span.span(samples), 2),
             "tenths": " ".join(f"{busy or 0:.0f}" for busy in span.tenths(samples))}
 
@@ -113,6 +128,12 @@ def memory(job: Running) -> Figures:
 MEASURES: dict[str, Callable[[Running], Figures]] = {"flight": flight, "cores": cores, "memory": memory}
 
 
+def share_core_with_bucket() -> None:
+    if os.geteuid() != 0:
+        os.nice(19)  # only root can raise the priority of the bucket instead
+    span.share_one_core()
+
+
 @contextlib.contextmanager
 def started(trial: Trial, directory: Path, server: FileServer, options: argparse.Namespace) -> Iterator[Running]:
     """Starts a job, and its cluster if it has one. After the block, the job must have succeeded."""
@@ -121,8 +142,8 @@ def started(trial: Trial, directory: Path, server: FileServer, options: argparse
     limit = SMALL_MEMORY if trial.measure == "memory" else MEMORY
     flags = shlex.split(options.flags) if trial.sluice == options.sluice else []
     command = [trial.sluice, *JOBS[trial.job].arguments.split()]
-    # A process inherits the cores of the thread that starts it, so the bucket can keep all of them.
-    starter = ThreadPoolExecutor(1, initializer=span.share_one_core if trial.measure == "cores" else None)
+    # A process inherits the cores and the priority of the thread that starts it.
+    starter = ThreadPoolExecutor(1, initializer=share_core_with_bucket if trial.measure == "cores" else None)
     with starter, contextlib.ExitStack() as stack, open(directory / "log", "w+", errors="replace") as log:
         if trial.place == "executor":
             cluster = Cluster(trial.sluice, directory / "cluster", 1, flags, limit, environment)
@@ -177,7 +198,7 @@ def run(trial: Trial, options: argparse.Namespace) -> Figures:
 
 def saved(trial: Trial, options: argparse.Namespace) -> Figures:
     """Runs a trial only once for each binary, command, size and kind of machine."""
-    about = [machine(), JOBS[trial.job].arguments, trial.input.rows, options.flags * (trial.sluice == options.sluice)]
+    about = [METHOD, machine(), JOBS[trial.job].arguments, trial.input.rows, options.flags * (trial.sluice == options.sluice)]
     digest = hashlib.sha256(json.dumps(about).encode())
     with open(trial.sluice, "rb") as binary:
         while block := binary.read(MIB):
