@@ -198,7 +198,8 @@ def run(trial: Trial, options: argparse.Namespace) -> Figures:
 
 def saved(trial: Trial, options: argparse.Namespace) -> Figures:
     """Runs a trial only once for each binary, command, size and kind of machine."""
-    about = [METHOD, machine(), JOBS[trial.job].arguments, trial.input.rows, options.flags * (trial.sluice == options.sluice)]
+    flags = options.flags if trial.sluice == options.sluice else ""
+    about = [METHOD, machine(), JOBS[trial.job].arguments, trial.input.rows, flags]
     digest = hashlib.sha256(json.dumps(about).encode())
     with open(trial.sluice, "rb") as binary:
         while block := binary.read(MIB):
