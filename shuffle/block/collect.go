@@ -15,11 +15,16 @@ import (
 type Collected struct {
 	vec      vector.Vector
 	expected int     // rows
+	stated   int     // bytes of values; see ExpectBytes
+	touched  int     // bytes of the buffer of values that have memory
 	pages    windows // have the values if they are located; vec then has only their positions
 	batches  Batches // of chunks with codes, on their way to vec
 }
 
 func (c *Collected) Rows() int { return c.vec.Rows }
+
+// ExpectBytes announces the size that the source states for the values. Their buffer then need not grow by copying.
+func (c *Collected) ExpectBytes(n int64) { c.stated = int(min(n, maxCollected)) }
 
 // Bytes is the memory in use.
 func (c *Collected) Bytes() int64 {
@@ -41,14 +46,17 @@ const maxRoom = 48 << 20
 
 // room reserves n more elements in s, which belong to the last rows of c, and as many for each expected row as earlier
 // rows have.
-func room[T any](c *Collected, s []T, n int) []T {
+func room[T any](c *Collected, s []T, n int) []T { return roomUpTo(c, s, n, maxRoom) }
+
+// roomUpTo is room with another limit than maxRoom.
+func roomUpTo[T any](c *Collected, s []T, n, most int) []T {
 	if cap(s)-len(s) >= n {
 		return s
 	}
 	if rows := c.vec.Rows; rows < c.expected {
 		have := len(s) + n
 		all := int(float64(have) / float64(rows) * float64(c.expected) * 1.1)
-		n = max(n, min(all, max(4*have, maxRoom))-len(s))
+		n = max(n, min(all, max(4*have, most))-len(s))
 	}
 	more := make([]T, len(s), len(s)+n) // slices.Grow would clear the memory first
 	copy(more, s)
@@ -82,7 +90,7 @@ func (e *Encoder) collectRange(c *Collected, from, to int) error {
 		vals.Codes = append(room(c, vals.Codes, last-first), e.batch.codes[first:last]...)
 	case e.width > 0:
 		e.uncollect(dst)
-		vals.Data = append(room(c, vals.Data, (last-first)*e.width), e.batch.data[first*e.width:last*e.width]...)
+		vals.Data = append(c.roomForValues(e.crew, (last-first)*e.width), e.batch.data[first*e.width:last*e.width]...)
 	default:
 		e.uncollect(dst)
 		if len(vals.Data)+len(e.batch.data) > maxCollected {
@@ -131,7 +139,7 @@ func (e *Encoder) collectArrays(c *Collected, first, last int) {
 		hi += 4 + binary.LittleEndian.Uint32(data[hi:])
 	}
 	shift := uint32(len(vals.Data)) - lo
-	vals.Data = append(room(c, vals.Data, int(hi-lo)), data[lo:hi]...)
+	vals.Data = append(c.roomForValues(e.crew, int(hi-lo)), data[lo:hi]...)
 	vals.Pos = room(c, vals.Pos, len(pos))
 	for _, p := range pos {
 		if p != 0 {

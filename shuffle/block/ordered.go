@@ -19,11 +19,16 @@ type Ordered struct {
 	scratch []uint32
 }
 
-// maxOrderedBytes is the mean size of byte arrays from which their second copy takes about as long as the first.
-const maxOrderedBytes = 48
+const (
+	// maxOrderedBytes is the mean size of byte arrays from which their second copy takes about as long as the first.
+	maxOrderedBytes = 48
+	// maxLongBytes replaces it if threads are plentiful: up to this size, the second copy still is the faster one.
+	maxLongBytes = 512
+)
 
-// Fill copies some rows of v. It returns false if that would not save the encoder's time.
-func (o *Ordered) Fill(v *vector.Vector, rows []uint32) bool {
+// Fill copies some rows of v. It returns false if that would not save the encoder's time. With long, a small saving
+// is enough.
+func (o *Ordered) Fill(v *vector.Vector, rows []uint32, long bool) bool {
 	from, width := &v.Values, v.Values.Width
 	if from.Dict != nil {
 		from = &from.Dict.Values
@@ -46,8 +51,11 @@ func (o *Ordered) Fill(v *vector.Vector, rows []uint32) bool {
 		gather(to.Def, v.Def, rows)
 		def = to.Def
 	}
+	if width == 0 && long && v.Values.Dict == nil { // codes of long arrays would take far more memory than before
+		return o.fillArrays(from, slots, def, maxLongBytes)
+	}
 	if width == 0 {
-		return o.fillArrays(from, slots, def)
+		return o.fillArrays(from, slots, def, maxOrderedBytes)
 	}
 	to.Values.Data = resized(to.Values.Data, len(rows)*width)
 	if width == 8 {
@@ -58,14 +66,14 @@ func (o *Ordered) Fill(v *vector.Vector, rows []uint32) bool {
 	return true
 }
 
-// fillArrays copies the byte arrays of some slots, unless they are long.
-func (o *Ordered) fillArrays(from *vector.Values, slots []uint32, def []uint8) bool {
+// fillArrays copies the byte arrays of some slots, unless their mean size is above a limit.
+func (o *Ordered) fillArrays(from *vector.Values, slots []uint32, def []uint8, limit int) bool {
 	const samples = 64
 	data, sampled := from.Data, 0
 	for i := range samples {
 		sampled += 4 + int(binary.LittleEndian.Uint32(data[from.Pos[slots[i*len(slots)/samples]]:]))
 	}
-	if sampled > samples*maxOrderedBytes {
+	if sampled > samples*limit {
 		return false
 	}
 	to := &o.vec.Values
@@ -84,7 +92,7 @@ func (o *Ordered) fillArrays(from *vector.Values, slots []uint32, def []uint8) b
 		p := int(place)
 		size := 4 + int(binary.LittleEndian.Uint32(data[p:]))
 		if at+size+wide > len(buf) {
-			if at+size > 2*maxOrderedBytes*len(slots) {
+			if at+size > 2*limit*len(slots) {
 				return false
 			}
 			buf = slices.Grow(buf, size+wide)

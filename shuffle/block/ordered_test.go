@@ -25,7 +25,7 @@ func TestOrderedValuesMakeTheSamePages(tb *testing.T) {
 		rows := slices.Clone(everything(v.Rows))
 		rng.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 		var ordered Ordered
-		if !ordered.Fill(v, rows) {
+		if !ordered.Fill(v, rows, rapid.Bool().Draw(t, "long")) {
 			return
 		}
 		filled++
@@ -58,6 +58,22 @@ func TestOrderedValuesMakeTheSamePages(tb *testing.T) {
 	})
 	if filled == 0 {
 		tb.Error("no batch was ordered")
+	}
+}
+
+func TestLongValuesAreOrderedOnlyOnRequest(t *testing.T) {
+	for size, want := range map[int][2]bool{20: {true, true}, 200: {false, true}, 2000: {false, false}} {
+		v := vector.New(leafNamed(t, "required.binary"))
+		for i := range 3 {
+			v.Append(0, 0, slices.Repeat([]byte{byte(i)}, size))
+		}
+		v.Index()
+		var o Ordered
+		rows := []uint32{2, 0, 1}
+		got := [2]bool{o.Fill(v, rows, false), o.Fill(v, rows, true)}
+		if got != want || (got[1] && !slices.Equal(o.vec.Values.At(0), v.Values.At(2))) {
+			t.Errorf("values of %d bytes are ordered: %v, want %v", size, got, want)
+		}
 	}
 }
 

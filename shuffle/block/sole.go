@@ -49,7 +49,9 @@ func (s Session) SoleRows(v *vector.Vector, sole Sole) (Rows, error) {
 	e.sole.Sole = sole
 	if sole.Rows > 0 && !e.plain && e.numCoded == 0 && e.seen >= minOwnValues {
 		e.sole.vouched = e.dict.n + e.dict.n/4
-		e.dict.vals = vector.Values{} // another thread may still make pages of them
+		// Another thread may still make pages of the old values. The new ones will take about as much room.
+		old := &e.dict.vals
+		*old = vector.Values{Data: make([]byte, 0, len(old.Data)*9/8), Pos: make([]uint32, 0, len(old.Pos)*9/8)}
 		e.dict.renew(e.width, e.dict.n)
 		e.seen, e.batch.mapped = 0, 0
 	}

@@ -1,7 +1,9 @@
 package write
 
 import (
+	"cmp"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -15,6 +17,9 @@ type leafInput struct {
 	m    *mapper
 	leaf *leaf
 	pool pool
+	// own replaces pool with many threads, while the leaf is decoded in advance. Many readers are in use then, and in a
+	// common pool each would grow to the size of the widest leaf.
+	own atomic.Pointer[pool]
 
 	mu   sync.Mutex // guards the following fields
 	last *batch     // the last batch that was returned
@@ -54,9 +59,20 @@ func (in *leafInput) limit(share float64) bool {
 	if in.m.Threads > 1 && threads >= 0.25 {
 		in.maxGroups = int(threads) + 1
 	}
+	if in.maxGroups > 0 && in.m.Threads >= manyThreads {
+		in.maxGroups *= 2 // the threads then have work while the slowest leaf ends its run
+		in.own.CompareAndSwap(nil, &pool{readers: new(readers)})
+	} else {
+		in.own.Store(nil)
+	}
 	in.maxBytes = int64(share * float64(in.m.Budget(resources.Ahead)))
 	in.offer()
 	return in.maxGroups > 0
+}
+
+// get returns the memory for a batch that continues with a reader, which may be nil.
+func (in *leafInput) get(r *leafReader) *decoded {
+	return cmp.Or(in.own.Load(), &in.pool).get(in.leaf.input, r)
 }
 
 // lookAhead lets idle threads decode the batches that have become ready.
@@ -139,9 +155,7 @@ func (in *leafInput) decodeAhead() {
 		if err := s.read(b, in.m.copier(in.leaf, b)); err != nil {
 			return err
 		}
-		if in.m.Threads >= orderingThreads {
-			s.order(in.leaf, b)
-		}
+		s.order(in.leaf, b, in.m.Threads)
 		rest = s.detach(b)
 		return nil
 	})
@@ -162,7 +176,7 @@ func (in *leafInput) begin() (*batch, *slot) {
 		return nil, nil
 	}
 	reader := in.readerOf(i)
-	s := &slot{decoded: in.pool.get(in.leaf.input, *reader), bytes: in.memory(b)}
+	s := &slot{decoded: in.get(*reader), bytes: in.memory(b)}
 	*reader = nil
 	s.running.Add(1)
 	for len(in.slots) <= i {
@@ -207,7 +221,7 @@ func (in *leafInput) with(b *batch, do func(d *decoded) error) error {
 		}
 		return do(s.decoded)
 	}
-	d := in.pool.get(in.leaf.input, r)
+	d := in.get(r)
 	defer d.release()
 	if err := d.read(b, in.m.copier(in.leaf, b)); err != nil {
 		return err

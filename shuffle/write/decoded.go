@@ -48,12 +48,17 @@ func (d *decoded) read(b *batch, copier *page.Copier) error {
 	return b.hash.Add(d.reader.leaf, d.vec)
 }
 
-// orderingThreads is the number of threads from which the one that appends to a leaf can limit the others.
-const orderingThreads = 6
+const (
+	// orderingThreads is the number of threads from which the one that appends to a leaf can limit the others.
+	orderingThreads = 6
+	// manyThreads is the number from which it usually does, and so does the thread that writes a file. The others then
+	// take work off these two, even if that takes more CPU time or memory in all.
+	manyThreads = 9
+)
 
 // order puts the values into the order of their partitions, if that saves the time of the thread that appends them.
-func (d *decoded) order(l *leaf, b *batch) {
-	if !b.grouped || !l.Plain() || !d.ordered.Fill(d.vec, b.Order) {
+func (d *decoded) order(l *leaf, b *batch, threads int) {
+	if threads < orderingThreads || !b.grouped || !l.Plain() || !d.ordered.Fill(d.vec, b.Order, threads >= manyThreads) {
 		return
 	}
 	d.vec = nil

@@ -64,6 +64,7 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 		}
 	}
 	m.mostExcess = max(m.mostExcess, m.excess(r))
+	m.largestRun = max(m.largestRun, r.decoded)
 	m.inRows += r.rows
 	m.inBytes += r.bytes
 	gathered := r.rows
@@ -163,10 +164,14 @@ func (u *leafUnit) run(ctx context.Context) error {
 func (u *leafUnit) gatherSorted(ctx context.Context, g pages.Gathering) error {
 	all := u.collected.Take()
 	defer u.collected.Put(all, 0)
-	rows := 0
-	for i := range u.batches {
-		rows += u.batches[i].rows
+	rows, bytes := 0, int64(0)
+	for _, b := range u.batches {
+		rows += b.rows
+		if !u.leaf.isPath() {
+			bytes += input.Share(b.group.Leaves.LeafBytes(u.leaf.input), int64(b.rows), b.group.Rows)
+		}
 	}
+	all.ExpectBytes(bytes)
 	c, err := g.Collect(all, rows)
 	if err != nil {
 		return err

@@ -242,12 +242,11 @@ func (k *keyStage) group(b *batch) {
 		b.grouped = true
 	}
 	for i, d := range b.values {
-		switch output := k.m.outputs[k.leaves[i]]; {
-		case output < 0 || b.pure():
+		if output := k.m.outputs[k.leaves[i]]; output < 0 || b.pure() {
 			d.release()
 			b.values[i] = nil
-		case k.m.Threads >= orderingThreads:
-			d.order(k.m.outputLeaves[output], b)
+		} else {
+			d.order(k.m.outputLeaves[output], b, k.m.Threads)
 		}
 	}
 }

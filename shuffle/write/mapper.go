@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -71,6 +72,7 @@ type mapper struct {
 	// storedRowBytes is the memory of a row in the page store. It can be far more than the footers state.
 	storedRowBytes int64
 	mostExcess     float64 // by how many times the rows of a run have exceeded their planned size
+	largestRun     int64   // the size of its values
 	decodedGroups  bool    // the source decodes its row groups as a whole
 
 	partitionRows []int64 // rows by partition id
@@ -240,6 +242,7 @@ func (m *mapper) finish(ctx context.Context, d destination) (err error) {
 		return err
 	}
 	// The destination needs the memory of the readers now.
+	sorted := m.sorter != nil
 	m.readers = nil
 	m.keys = nil
 	m.heavy.Store(nil)
@@ -248,8 +251,15 @@ func (m *mapper) finish(ctx context.Context, d destination) (err error) {
 	m.collected = parallel.Spares[block.Collected]{}
 	m.bundles = parallel.Spares[block.Bundle]{}
 	m.pages.EndReading()
+	if sorted && m.Threads >= manyThreads && m.largestRun >= collectedBytes {
+		runtime.GC()
+	}
 	return d.finish(ctx)
 }
+
+// collectedBytes is the size of a sorted run from which many threads collect its garbage at once. The merges then use
+// that memory again. New memory takes longer, and so does the end of the process, where one thread frees all of it.
+const collectedBytes = 256 << 20
 
 // checkRows verifies that every row of the source was processed.
 func (m *mapper) checkRows() error {

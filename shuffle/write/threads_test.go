@@ -122,3 +122,21 @@ func TestOneLeafIsDecodedByManyThreadsAcrossRuns(t *testing.T) {
 		t.Errorf("%d rows from %d reads of leaves, %v", out.Rows, reads.Load(), err)
 	}
 }
+
+func TestManyThreadsKeepTheReadersOfHeavyLeavesApart(t *testing.T) {
+	for threads, wantShared := range map[int]bool{manyThreads - 1: true, manyThreads: false} {
+		m, common := &mapper{attempt: new(attempt)}, newReaders(threads)
+		m.Threads = threads
+		var got []*leafReader
+		for range 2 {
+			in := &leafInput{m: m, leaf: new(leaf), pool: pool{readers: common}, last: new(batch)}
+			in.limit(0.5)
+			d := in.get(nil)
+			got = append(got, d.reader)
+			d.release()
+		}
+		if shared := got[0] == got[1]; shared != wantShared {
+			t.Errorf("%d threads: two leaves share a reader: %t, want %t", threads, shared, wantShared)
+		}
+	}
+}
