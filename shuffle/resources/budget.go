@@ -51,6 +51,8 @@ const (
 	Merges Share = 16
 	// Text is for the rows that are printed as CSV or NDJSON.
 	Text Share = 8
+	// Backlog is for the Parquet row groups that wait for their files. Before the last run it is a part of Overlapping.
+	Backlog Share = 8
 )
 
 // These shares are parts of those above, and add nothing to the sum.

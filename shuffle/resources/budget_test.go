@@ -16,7 +16,7 @@ func TestSharesAddUp(t *testing.T) {
 		{"gathering while row groups are written", 3*Overlapping + Run, Ahead + Paused},
 		{"gathering while text is printed", Overlapping + Run + Ahead + Paused + Text, source + Bundles},
 		{"spilling after a run", Pages + Run + Ahead + Paused, source + Closing},
-		{"finishing partitions", Pages + Finishing + SpillIndex, Merges + Text},
+		{"finishing partitions", Pages + Finishing + SpillIndex, Merges + max(Text, Backlog)},
 		{"merging in a reduce task", 2*Collecting + 2*Merges, Fetching + Text}, // for a shared partition and a value
 	} {
 		if phase.all > Whole || phase.all+phase.optional > Whole+Reserve {
@@ -31,6 +31,7 @@ func TestPartsFitIntoTheirShares(t *testing.T) {
 		"Dictionary": {Dictionary, Dictionaries}, "Dictionaries": {Dictionaries, AfterSeal},
 		"Uncompressed": {Uncompressed, Pages}, "Batch": {Batch, Run}, "HeldGroups": {HeldGroups, Run},
 		"Piece": {Piece, Finishing}, "Codes": {Codes, Finishing}, "Part": {Part, Collecting},
+		"Backlog":   {Backlog, Overlapping},
 		"HeldAhead": {HeldAhead, Ahead}, "SortBuffers": {SortBuffers, Whole}, "ReduceBuffers": {ReduceBuffers, Whole},
 	} {
 		if ascending[0] > ascending[1] {

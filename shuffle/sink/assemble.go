@@ -35,6 +35,7 @@ type assembler struct {
 	writing bool // it occupies one of the places for writers
 	// resumable reports that another attempt of the task can continue after each file.
 	resumable bool
+	behind    bool // see Partition.WriteBehind
 
 	key       model.PartitionKey
 	count     int  // number of finished files of key
@@ -426,6 +427,7 @@ func (a *assembler) endGroup() error {
 	}
 	a.learn(chunks)
 	start := a.file.pos
+	a.file.queue.collects = a.behind
 	if err := a.file.writeGroup(chunks, a.groupRows, filters); err != nil {
 		return err
 	}
@@ -434,12 +436,31 @@ func (a *assembler) endGroup() error {
 	a.groupRows, a.listCodes = 0, 0
 	a.groupSize = 0
 	a.guess = 0
-	a.releaseAll()
-	for i := range chunks {
-		chunks[i].Recycle(a.w.cfg.Buffers)
-	}
 	a.releaseCoders()
-	return nil
+	return a.releaseGroup(chunks, start)
+}
+
+// releaseGroup releases the chunks and pieces of the row group at start, when its file has got the bytes.
+func (a *assembler) releaseGroup(chunks []block.Chunk, start int64) error {
+	pieces, buffers := a.kept, a.w.cfg.Buffers
+	if a.first != nil {
+		pieces = append(pieces, *a.first)
+	}
+	a.first, a.kept = nil, nil
+	release := func() {
+		for _, p := range pieces {
+			p.release()
+		}
+		for i := range chunks {
+			chunks[i].Recycle(buffers)
+		}
+	}
+	if !a.behind {
+		release()
+		return nil
+	}
+	o, end := a.file, a.file.pos
+	return o.writeBehind(a.crew, a.w.cfg.BacklogBytes, func() error { return o.send(start, end) }, release)
 }
 
 // learn records the compression ratios of the leaves.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
@@ -48,6 +49,7 @@ type outFile struct {
 	// forget reports that the file is not synced.
 	forget bool
 	sender sender
+	queue  queue
 
 	records record.Writer // for other formats
 	sent    int64         // bytes of records that the sender has got
@@ -64,6 +66,7 @@ func (w *Writer) create(final string) (*outFile, error) {
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
 		footer: footer{common: w.footers}, sender: sender{early: &w.early, uncached: w.finished.Load() > cachedBytes},
 	}
+	o.queue.backlog = &w.backlog
 	o.sender.reread = w.records != nil
 	o.footer.sorted.columns = w.sorting
 	if own := w.names.own; own != nil {
@@ -117,7 +120,16 @@ func (w *Writer) buffer(f io.Writer) *bufio.Writer {
 	return bufio.NewWriterSize(f, vfs.WriteBytes)
 }
 
+// write appends bytes. If the queue collects them, they must not change until it has written them.
 func (o *outFile) write(b []byte) error {
+	if o.queue.collects {
+		o.queue.parts = append(o.queue.parts, b)
+		o.pos += int64(len(b))
+		return nil
+	}
+	if err := o.queue.wait(); err != nil {
+		return err
+	}
 	n, err := o.buf.Write(b)
 	o.pos += int64(n)
 	return err
@@ -155,19 +167,26 @@ func (o *outFile) writeChunk(c *block.Chunk) error {
 
 // endGroup ends the row group whose chunks were written from a position on.
 func (o *outFile) endGroup(start, rows int64, filters map[string]metadata.BloomFilterBuilder) error {
-	size := o.pos - start
 	if err := o.writeFilters(filters); err != nil {
 		return err
 	}
 	o.footer.addGroup(rows)
 	o.rows += rows
-	if size < writeBackBytes || o.forget {
+	if o.queue.collects {
+		return nil
+	}
+	return o.send(start, o.pos)
+}
+
+// send passes a written part of the file to the disk.
+func (o *outFile) send(start, end int64) error {
+	if o.forget || end-start < writeBackBytes {
 		return nil
 	}
 	if err := o.buf.Flush(); err != nil {
 		return err
 	}
-	o.sender.send(o.f, start, o.pos)
+	o.sender.send(o.f, start, end)
 	return nil
 }
 
@@ -178,18 +197,31 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 	if o.records != nil {
 		end = o.endRecords
 	}
+	o.queue.collects = o.queue.last != nil
 	if err := end(); err != nil {
 		return model.StagedFile{}, err
 	}
-	if err := errors.Join(o.buf.Flush(), o.open()); err != nil { // an empty file has not been created yet
-		return model.StagedFile{}, err
-	}
-	w.bufs.Put(o.buf)
 	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from,
 		Table: o.metrics.finish(), Slot: o.slot}
+	if !o.queue.collects {
+		return staged, o.handOver(w, staged)
+	}
+	w.syncs.Go(func() error { return o.finishBehind(w, staged) })
+	return staged, nil
+}
+
+// handOver writes the last bytes, and passes the file to the writer.
+func (o *outFile) handOver(w *Writer, staged model.StagedFile) error {
+	if err := o.writeParts(o.queue.parts, o.buf.Flush); err != nil {
+		return err
+	}
+	if err := o.open(); err != nil { // an empty file has not been created yet
+		return err
+	}
+	w.bufs.Put(o.buf)
 	w.keep(o.f, &o.sender, staged)
 	o.f, o.buf = nil, nil
-	return staged, nil
+	return nil
 }
 
 // writeFooter writes the page index and the footer.
@@ -215,6 +247,9 @@ func (c counted) Tell() int64 { return c.o.pos }
 
 func (c counted) Write(b []byte) (int, error) {
 	before := c.o.pos
+	if c.o.queue.collects {
+		b = slices.Clone(b)
+	}
 	err := c.o.write(b)
 	return int(c.o.pos - before), err
 }
@@ -223,7 +258,7 @@ func (c counted) Write(b []byte) (int, error) {
 func (o *outFile) abort() error {
 	var err error
 	o.dropRecords()
-	_ = o.sender.wait() // the file is removed
+	_, _ = o.queue.wait(), o.sender.wait() // the file is removed
 	if o.f != nil {
 		err = o.f.Close()
 		o.f = nil

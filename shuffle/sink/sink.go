@@ -77,6 +77,8 @@ type Config struct {
 	TextBytes int64
 	// MemoryBytes is the memory of the attempt. A row group ends early if its codes take too much of it; 0 is no limit.
 	MemoryBytes int64
+	// BacklogBytes limits the row groups that wait for their files; see Partition.WriteBehind. With 0 none waits.
+	BacklogBytes int64
 	// Buffers provide the memory of encoded pages; nil means the heap.
 	Buffers *memory.Buffers
 	// Progress, if set, is called with the rows, bytes and files written so far, by one goroutine at a time. It must
@@ -114,6 +116,7 @@ type Writer struct {
 	syncs    errgroup.Group // syncs finished files
 	syncErr  error          // of syncs, after it has ended
 	manifest manifest
+	backlog  backlog
 
 	barrierOnce sync.Once
 	barrier     vfs.Barrier // syncs small files together; nil if the file system does not support it
@@ -187,6 +190,7 @@ func newWriter(c Config) *Writer {
 	w := &Writer{cfg: c, names: newNaming(c.Conf, c.Attempt), open: map[*Partition]struct{}{},
 		taken: map[model.PartitionKey]taken{}}
 	w.names.input = c.Input
+	w.backlog.written.L = &w.backlog.mu
 	if _, inBucket := c.FS.(Stager); w.names.own != nil && !inBucket {
 		w.place = &inPlace{fs: c.FS}
 	}

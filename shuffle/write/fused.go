@@ -90,7 +90,7 @@ func newFused(a *attempt) (*fused, error) {
 		FS: a.FS, Conf: a.Conf, Schema: a.out, KeyValue: a.keyValue, Attempt: a.Attempt, KeepSchema: a.KeepSchema,
 		Threads: a.Threads, Progress: a.Written, Buffers: a.Buffers, Resumable: len(a.Conf.SortBy) == 0 &&
 			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows, TextBytes: a.Budget(resources.Text),
-		MemoryBytes: a.WholeBytes, Input: a.Input,
+		MemoryBytes: a.WholeBytes, Input: a.Input, BacklogBytes: a.backlogBytes(),
 	})
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (d *fused) freeMemory(ctx context.Context) error {
 		d.startWriting(ctx)
 		return nil
 	}
-	if err := d.settle(); err != nil {
+	if err := cmp.Or(d.settle(), d.w.Drain()); err != nil {
 		return err
 	}
 	if err := d.passFullGroups(ctx); err != nil {
@@ -544,6 +544,7 @@ func (d *fused) completePartition(ctx context.Context, crew *parallel.Crew, id u
 	if p == nil {
 		p = d.w.Partition(d.key(id))
 	}
+	p.WriteBehind(d.spills == 0)
 	if held.Overlaps() {
 		return errors.Join(d.merge(ctx, crew, id, p, spillReader), p.Close())
 	}

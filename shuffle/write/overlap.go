@@ -30,7 +30,16 @@ type outbox struct {
 
 // overlaps reports whether there is memory for writing and gathering at the same time.
 func (d *fused) overlaps() bool {
-	return d.spills == 0 && d.usedBytes() <= d.Budget(resources.Overlapping)
+	return d.spills == 0 && d.usedBytes()+d.w.Backlog() <= d.Budget(resources.Overlapping)
+}
+
+// backlogBytes limits the row groups that wait for their files. Two files are enough to keep several writers busy, and
+// with a slow disk more would only take memory.
+func (a *attempt) backlogBytes() int64 {
+	if a.Threads < manyThreads {
+		return 0
+	}
+	return 2 * min(a.Budget(resources.Backlog)/2, a.Conf.TargetFileBytes)
 }
 
 // startWriting is passFullGroups, except that it does not wait. No page may be in a file.
@@ -89,6 +98,8 @@ func (d *fused) writePromised(ctx context.Context, o *outbox, promises []func() 
 	defer d.Meter.Part(resources.Writing, time.Now())
 	o.to.Share(d.crew)
 	defer o.to.Share(nil)
+	o.to.WriteBehind(true)
+	defer o.to.WriteBehind(false)
 	for len(o.pieces) > 0 && d.takes(o.to, o.sizes) {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

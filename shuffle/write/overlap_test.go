@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -63,5 +64,35 @@ func TestTheLargestPartitionIsFinishedFirst(t *testing.T) {
 	}
 	if info, err := os.Stat(first[0]); err != nil || info.Size() != out.Hot[0].Bytes {
 		t.Errorf("the first file is not that of the largest partition, %s: %v", out.Hot[0].Key, err)
+	}
+}
+
+// The first write to the first file of a partition is blocked until another file of it gets bytes.
+func TestManyThreadsWriteSeveralFilesOfAPartition(t *testing.T) {
+	const rows = 8_000
+	c := landing(t, rows, 4, 3)
+	c.Conf.Partitioning = model.Partitioning{Kind: model.PartitionRoundRobin, N: 1}
+	c.RunRows, c.Conf.PieceRows = rows/4, 500
+	c.Conf.StagingDir = t.TempDir()
+	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 500<<10, 100<<10
+	c.Threads, c.MemoryBytes = manyThreads, 256<<20
+	other := make(chan struct{})
+	begun := sync.OnceFunc(func() { close(other) })
+	c.FS = &vfs.FaultFS{FS: vfs.OS, FailAt: math.MaxInt64, Before: func(op, name string) {
+		switch {
+		case op != "write":
+		case strings.HasSuffix(name, "-1.tmp"):
+			begun()
+		case strings.HasSuffix(name, "-0.tmp"):
+			select {
+			case <-other:
+			case <-time.After(time.Minute):
+				t.Error("the second file waits for the first one")
+				begun()
+			}
+		}
+	}}
+	if out, err := fuseJob(t.Context(), c); err != nil || out.Rows != rows || out.Files < 2 {
+		t.Errorf("%d rows in %d files, %v; want %d in several", out.Rows, out.Files, err, rows)
 	}
 }

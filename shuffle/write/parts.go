@@ -318,6 +318,7 @@ func (d *bucketWriter) write(crew *parallel.Crew, key model.PartitionKey, pieces
 			out.partition = d.w.Partition(model.PartitionKey{Bucket: number})
 		}
 		out.partition.Share(crew)
+		out.partition.WriteBehind(d.spills == 0)
 		piece := sink.Piece{Piece: p, From: d.Attempt, Release: func() { recycle(p) }, Left: out.left}
 		out.left -= p.Rows
 		if err = out.partition.Append(piece); err == nil && out.left == 0 {
