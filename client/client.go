@@ -185,7 +185,7 @@ func Plan(ctx context.Context, spec JobSpec, exact bool, o Options) (Explanation
 		return explained, &SpecError{Field: "stages", Problem: "a job with queries has another kind of plan: call PlanQueries"}
 	}
 	d := dryRun(e)
-	d.Slots, d.Exact = 1, exact
+	d.Exact = exact
 	return embedded.Explain(ctx, d, spec)
 }
 

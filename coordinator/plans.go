@@ -39,6 +39,7 @@ type planning struct {
 // plan plans a job in a new goroutine.
 func (co *Coordinator) plan(a core.PlanJob) {
 	slots, memory := co.core.PlanResources()
+	a.Machine = co.core.LargestMachine()
 	ctx, inspector := co.withInspector(co.work, a.Job)
 	stop := inspector.stop
 	ctx, m := meter.With(ctx)

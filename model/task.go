@@ -114,7 +114,7 @@ type JobConf struct {
 	// Execution is ExecutionStaged or ExecutionFused; empty, as in old journals, means staged.
 	Execution Execution `json:"execution,omitempty"`
 	// Grouped states that each split of a fused job is a task of its own, because it has whole partitions or a slice of
-	// one. A compaction on a cluster is such a job.
+	// one. A compaction or a merge can be such a job.
 	Grouped bool `json:"grouped,omitempty"`
 	// SlicesAll lets several reduce tasks write a partition also if it is sorted or numbered; see Slices.
 	SlicesAll bool `json:"slices_all,omitempty"`

@@ -37,7 +37,7 @@ type ExecutorOptions struct {
 	// earlier that no job needs it; 0 is scratch.DefaultKeep.
 	KeepScratch time.Duration
 	Threads     int
-	Slots       int // 0: one map task of each job at a time, and those of other jobs on the threads that are free
+	Slots       int // 0: one for each job, which several of its tasks divide if it has many threads
 	Memory      int64
 	transport.Protection
 	GossipPort int    // port of gossip, TCP and UDP; 0 = any free port
@@ -156,7 +156,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	options.Bulk = true
 	srv := transport.NewServer(options)
 	health := transport.RegisterHealth(srv)
-	buffers := process.LimitedBuffers(budget)
+	buffers := process.LimitedBuffers(o.Threads, budget)
 	set := process.OpenStores(budget)
 	set.CountThrottled(metrics.Throttled())
 	metrics.Resources(space, budget)

@@ -77,6 +77,8 @@ type Site struct {
 	// Cluster states that executors in other processes run the tasks. Several tasks may then write one partition, and a
 	// compaction gets a task for each group of files.
 	Cluster bool
+	// Machine is the largest process that runs the tasks; zero if it is not known, or must run them one by one.
+	Machine layout.Machine
 }
 
 // Request has what differs between the plans of a Site.

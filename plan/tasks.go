@@ -35,7 +35,11 @@ func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) 
 		j.Conf.SetSpec(*s.Job.Spec())
 		j = p.Changes.AddTo(j)
 	default:
-		if j, err = r.divide(ctx, s, uuid); err != nil {
+		m := r.Machine
+		if p.Changes.Change != nil { // masks would leave a group with fewer rows than planned
+			m = layout.Machine{}
+		}
+		if j, err = r.divide(ctx, s, uuid, m); err != nil {
 			return j, err
 		}
 		j = p.Changes.AddTo(j)
@@ -80,8 +84,10 @@ func (r *Request) onlyPublishing(s *survey.Survey, uuid string) model.JobConf {
 	return conf
 }
 
-// divide makes the tasks for the files of a survey, within the memory that they will have.
-func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j layout.Job, err error) {
+// divide makes the tasks for the files of a survey, within the memory that they will have. m is the machine for which
+// files may be grouped.
+func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
+	m layout.Machine) (j layout.Job, err error) {
 	if r.FewerThreads != "" {
 		s = s.WithNotes(model.CodeMemory.Note(r.FewerThreads))
 	}
@@ -100,12 +106,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	if r.Memory == 0 {
 		s, slots = s.WithGroupsForAttempts(r.SlotMemory), s.ClusterSlots()
 	}
-	grouped := false
-	if r.Cluster {
-		j, grouped, err = s.GroupedTasks(ctx, r.ID, uuid)
-	}
-	if err == nil && !grouped {
-		j, err = s.Tasks(r.ID, uuid, slots, r.Execution)
+	j, err = s.Tasks(r.ID, uuid, slots, r.Execution)
+	if err == nil && (r.Cluster || r.Execution == model.ExecutionFused) {
+		j, err = s.InGroups(ctx, j, m, r.Cluster)
 	}
 	if err == nil {
 		j, err = s.AddCurves(ctx, j)
@@ -117,6 +120,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 		return j, err
 	}
 	j, err = s.ChooseLevels(ctx, j)
+	if err == nil {
+		j, err = s.WithLeastMemory(j)
+	}
 	if err == nil && r.Cluster {
 		j.AllowSlices()
 		j.Conf.SortedBytes, j.Conf.LargestBytes, err = partitioning.SortedSizes(ctx, s.Rows(), &j.Conf)

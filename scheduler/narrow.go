@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"slices"
+
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/planted"
 )
@@ -12,7 +14,8 @@ import (
 //
 // Only executors that announce MaxSlots get narrow attempts. On them, the slots limit each job and not all jobs
 // together. So a job with a limit of one thread does not block the other threads, and a job does not divide an executor
-// among several narrow attempts of its own, which would stay narrow when the executor becomes free.
+// among several narrow attempts of its own, which would stay narrow when the executor becomes free. That also holds
+// if its tasks divide the slot.
 
 // grants returns the resources that an attempt of a task gets: what it asks for, or less if only that is free and is
 // enough. The caller checks that the result fits.
@@ -24,7 +27,8 @@ func (sp *space) grants(t *turn, st *stage, tk *task) (threads int, memory int64
 		return threads, memory, false
 	}
 	need, known := st.job.demand.Of(tk.weight)
-	known = known && !st.rewrites()
+	waitsForOwn := x.divisions(st) > 1 && slices.Contains(sp.mapJobs, st.job)
+	known = known && !st.rewrites() && !waitsForOwn
 	ranOut := tk.memory > 0 // the estimate was too low
 	if !st.usesSlot() || x.maxSlots == 0 || x.memory == 0 || !known || ranOut || planted.Is(planted.NeverNarrow) {
 		return threads, memory, false
@@ -37,12 +41,13 @@ func (sp *space) grants(t *turn, st *stage, tk *task) (threads int, memory int64
 	return threads, min(memory, max(perThread*int64(threads), need)), true
 }
 
-// hasSlot reports whether a job may start another attempt that uses a slot.
-func (sp *space) hasSlot(j *job) bool {
+// hasSlot reports whether a stage may start another attempt that uses a slot.
+func (sp *space) hasSlot(st *stage) bool {
 	if sp.maps < sp.x.slots {
 		return true
 	}
-	return sp.maps < sp.x.maxSlots && lists.Count(sp.mapJobs, func(o *job) bool { return o == j }) < sp.x.slots
+	own := lists.Count(sp.mapJobs, func(j *job) bool { return j == st.job })
+	return sp.maps < sp.x.maxSlots && own < sp.x.slots*sp.x.divisions(st)
 }
 
 // mapJobs returns the value of space.mapJobs at the beginning of a round.

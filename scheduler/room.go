@@ -121,15 +121,15 @@ func (r *room) someAt(hosts []string) bool {
 	return slices.ContainsFunc(r.usable, func(x *executor) bool { return slices.Contains(hosts, x.host) })
 }
 
-// asks returns the resources of a task's attempt on an executor. An attempt that uses a slot gets all its threads, the
-// others one thread, unless they are large (see wide.go). A program or a rewrite whose stage has fewer tasks than the
-// executor has slots gets the threads of the others, too. The memory is proportional to the threads. After each attempt
-// that ran out of memory the task gets twice as much, up to all memory of the executor, so that fewer attempts run next
-// to it. The job's limits apply to both.
+// asks returns the resources of a task's attempt on an executor. An attempt that uses a slot gets all its threads, or
+// its part of them (see divide.go). The others get one thread, unless they are large (see wide.go). A program or a
+// rewrite whose stage has fewer tasks than the executor has slots gets the threads of the others, too. The memory is
+// proportional to the threads. After each attempt that ran out of memory the task gets twice as much, up to all memory
+// of the executor, so that fewer attempts run next to it. The job's limits apply to both.
 func (x *executor) asks(t *turn, st *stage, tk *task) (threads int, memory int64) {
 	threads = 1
 	if st.usesSlot() {
-		threads = x.slotThreads
+		threads = x.slotThreads / x.divisions(st)
 		if st.program.Any() || st.rewrites() {
 			threads = max(threads, x.threads/min(x.slots, len(st.tasks)))
 		}
@@ -160,7 +160,7 @@ func (sp *space) fits(st *stage, threads int, memory int64) bool {
 	if !sp.serves(st) {
 		return false
 	}
-	if st.usesSlot() && (!sp.hasSlot(st.job) || sp.x.lowScratch) {
+	if st.usesSlot() && (!sp.hasSlot(st) || sp.x.lowScratch) {
 		return false
 	}
 	return sp.threads+threads <= sp.x.threads && (sp.x.memory == 0 || sp.memory+memory <= sp.x.memory)

@@ -8,14 +8,19 @@ import (
 )
 
 // A reduce task asks for one thread. If it has more than a thread's share of the bytes that wait, the other threads
-// would become idle before it ends. It then gets more of the free threads of its executor, with their memory.
+// would become idle before it ends. It then gets more of the free threads of its executor, with their memory. The same
+// holds for the tasks that divide a slot, so that a large one among them is not slower than it would be alone.
 
 // threadBytes is the least input for which another thread is useful: two row groups of the default size.
 const threadBytes = 32 << 20
 
 // widen returns the place of a task with the threads that the later tasks of its stage do not need.
 func (r *room) widen(t *turn, st *stage, tk *task, p place, later []int) place {
-	if st.usesSlot() || tk.weight < 2*threadBytes {
+	useful := tk.weight / threadBytes
+	if st.usesSlot() {
+		useful = int64(p.x.threads)
+	}
+	if useful < 2 || p.narrow || (st.usesSlot() && p.x.divisions(st) == 1) {
 		return p
 	}
 	var own *space
@@ -33,11 +38,12 @@ func (r *room) widen(t *turn, st *stage, tk *task, p place, later []int) place {
 	jobs := 1 + lists.Count(r.s.jobs, func(j *job) bool { return j != t.j && !j.parked && !j.deferred })
 	free = min(free, r.s.Threads()/jobs-t.threads, cmp.Or(t.j.limits.Threads, math.MaxInt)-t.threads)
 	// The result is one thread as soon as the sum reaches the limit, so a long list is not read to its end.
-	waiting := tk.weight
-	for i := 0; i < len(later) && waiting < tk.weight*int64(free); i++ {
+	weight := max(tk.weight, 1)
+	waiting := weight
+	for i := 0; i < len(later) && waiting < weight*int64(free); i++ {
 		waiting += st.tasks[later[i]].weight
 	}
-	share := min(tk.weight*int64(free)/waiting, tk.weight/threadBytes)
+	share := min(weight*int64(free)/waiting, useful)
 	for threads := min(int(share), p.x.threads); threads > p.threads && !own.reserved; threads-- {
 		memory := max(p.memory, p.x.memory/int64(p.x.threads)*int64(threads))
 		limit := t.j.limits.Memory

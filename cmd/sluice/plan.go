@@ -129,7 +129,7 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 		if err != nil {
 			return e, err
 		}
-		d.ClusterThreads = clusterThreads(executors)
+		d.ClusterThreads, d.Machine = clusterThreads(executors), largestMachine(executors)
 	}
 	d.Exact = exact
 	if e, err = embedded.Explain(ctx, d, j.JobSpec); err != nil {
@@ -140,6 +140,16 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 	}
 	e.WarnOfState(coordinators)
 	return e, nil
+}
+
+// largestMachine returns the executor that can run the most tasks of a job at a time.
+func largestMachine(executors []model.ExecutorStatus) (m layout.Machine) {
+	for _, e := range executors {
+		if e.State == model.ExecutorAlive {
+			m = m.Larger(layout.Machine{Threads: e.Threads, Memory: e.Memory})
+		}
+	}
+	return m
 }
 
 // clusterThreads returns the number of threads of a cluster.

@@ -49,7 +49,7 @@ func (r *resources) bind(f *pflag.FlagSet) {
 	f.IntVar(&r.Threads, "threads", 0,
 		"use `N` threads (default: one per CPU, within a container's CPU limit)")
 	f.IntVar(&r.Slots, "slots", 0,
-		"run `N` map tasks at once, which share the threads (default 1; on an executor, 1 per job)")
+		"run `N` map tasks at once, which share the threads (default: 1 per job, or several with more than 8 threads)")
 	duckDBFlag(f, &r.DuckDB)
 	section(f, sectionProcess, resourceFlags...)
 }
@@ -77,11 +77,10 @@ func (r *resources) settle() error {
 	}
 	r.wantedThreads = cmp.Or(r.wantedThreads, r.Threads, cpus)
 	r.Threads = cmp.Or(r.Threads, defaultThreads(cpus, r.MemoryLimit))
-	r.Slots = cmp.Or(r.Slots, 1)
 	if r.Threads < 1 || r.Threads > maxThreads {
 		return usagef("--threads %d: want 1 to %d", r.Threads, maxThreads)
 	}
-	if r.Slots < 1 || r.Slots > r.Threads {
+	if r.Slots < 0 || r.Slots > r.Threads {
 		return usagef("--slots %d: want at least 1 and at most the number of threads, %d", r.Slots, r.Threads)
 	}
 	limitProcessors(r.Threads)

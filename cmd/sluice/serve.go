@@ -221,12 +221,11 @@ func (a *app) serveExecutor(ctx context.Context, o node.ExecutorOptions, r resou
 	if o.LeaveTimeout < 0 || o.KeepScratch <= 0 || o.TempLimit < 0 {
 		return usagef("--leave-timeout and --temp-limit must not be negative, and --keep-scratch must be more than 0")
 	}
-	o.Slots = r.Slots // before it has its default: only a number that the user has given limits all jobs together
 	if err := errors.Join(checkGossipPort(o.GossipPort), r.settle()); err != nil {
 		return err
 	}
 	o.TempDirs, o.TempReserve = r.TempDir, r.tempReserve
-	o.Threads = r.Threads
+	o.Threads, o.Slots = r.Threads, r.Slots
 	o.Memory = int64(r.MemoryLimit)
 	o.DuckDB = r.DuckDB
 	return stopped(node.RunExecutor(ctx, o))

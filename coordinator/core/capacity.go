@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/scheduler"
 )
@@ -33,6 +34,16 @@ func (c *Core) PlanResources() (slots int, memory int64) {
 		return max(slots, 1), memory
 	}
 	return expectedSlots, c.sched.SlotMemory()
+}
+
+// LargestMachine returns the executor that can run the most tasks of a job at a time.
+func (c *Core) LargestMachine() (m layout.Machine) {
+	for _, x := range c.executorList {
+		if c.stateOf(x) == model.ExecutorAlive {
+			m = m.Larger(layout.Machine{Threads: x.threads, Memory: x.memory})
+		}
+	}
+	return m
 }
 
 // wholeMemory returns model.Assignment.WholeMemory for a proposal. It is 0 in a job with programs, because the size of

@@ -116,6 +116,8 @@ type PlanJob struct {
 	Spec model.JobSpec
 	// Submitted stays the same when the job is planned again.
 	Submitted time.Time
+	// Machine is the largest executor. The shell sets it when the plan begins.
+	Machine layout.Machine
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

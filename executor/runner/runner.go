@@ -332,6 +332,10 @@ func (r *attempt) fuse(ctx context.Context) (model.WriteOutput, error) {
 	}
 	c.KeepSchema = r.keepsSchema()
 	c.SliceRows = r.Spec.Split.SliceRows
+	if c.SliceRows > 0 && r.Conf.Partitioning.Numbered() { // its slices have the same {task}
+		slice := model.ReduceRange{Slice: r.Spec.Split.Slice, Slices: model.MaxSlices}
+		c.Conf.Spec.FileName = r.Conf.FileNameOf(r.Spec.Task.Index, &slice)
+	}
 	// On a cluster an earlier attempt may still run, and remove the files that this one would take over.
 	c.Varies = c.Varies || r.Conf.Grouped
 	c.Written = func(rows, _, files int64) { report(func(p *model.Progress) { now.written, p.Files = rows, files }) }

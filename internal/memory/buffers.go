@@ -20,6 +20,8 @@ type Buffers struct {
 	Changed func(taken int64)
 	// Most, if set, is the memory beyond which Get shrinks the buffers before it takes more; see Shrink.
 	Most int64
+	// Kept is the memory up to which Shrink does nothing, unless it is asked for all.
+	Kept int64
 
 	mu    sync.Mutex // guards the following fields
 	free  [numClasses][][]byte
@@ -220,7 +222,9 @@ func (b *Buffers) Shrink(most int64) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.shrink(most)
+	if most == 0 || b.taken > b.Kept {
+		b.shrink(most)
+	}
 }
 
 func (b *Buffers) shrink(most int64) {

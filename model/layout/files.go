@@ -14,6 +14,9 @@ const (
 // LargestFile is the largest size to which another piece may extend a file.
 func LargestFile(target int64) int64 { return int64(largestFile * float64(target)) }
 
+// FillsFile reports whether some bytes are enough for a file that is no remainder.
+func FillsFile(bytes, target int64) bool { return float64(bytes) >= leastFile*float64(target) }
+
 // FileBytes returns the size at which a file should end if its partition has left bytes, including those in the file.
 // The rest is divided evenly. There is no limit if one file can hold all. If even files would be too small, files are
 // filled to the target and the last one is a remainder.

@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/version"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/monitor"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/work"
@@ -43,7 +44,7 @@ type Options struct {
 	// process.DefaultTempDir.
 	TempDirs []string
 	Threads  int   // at least 1; fewer are used if Memory is small
-	Slots    int   // map tasks at a time; 0 = 1. A fused job with a shuffle has one task and uses one slot
+	Slots    int   // map tasks at a time; 0: as many as suit the job. A fused job with a shuffle uses one
 	Memory   int64 // bytes that the process may use
 	// TempReserve remains free on the disks of TempDirs.
 	TempReserve scratch.Reserve
@@ -105,7 +106,7 @@ func Run(ctx context.Context, o Options, spec model.JobSpec,
 		e.o.Slots = 1
 	}
 	if len(spec.Stages) > 0 {
-		e.o.Slots = e.o.programSlots()
+		e.o.Slots, e.machine = e.o.programSlots(), layout.Machine{}
 		defer e.startDuckDB()()
 	}
 	submit := func(ctx context.Context, co *coordinator.Coordinator) (model.JobID, error) {
@@ -157,6 +158,8 @@ type embedded struct {
 	cache   *readfs.Cache
 	adopted []string // run directories of the job from before it was resumed
 	rows    []string // run directories with the rows that a writer or standard input delivered
+	// machine is zero unless several tasks may divide the only slot.
+	machine layout.Machine
 	// fewerThreads is a note if the memory has no room for all threads.
 	fewerThreads string
 	// alive has the values of the caller's context, and is cancelled when supervise abandons the job.
@@ -179,6 +182,10 @@ func (o Options) open() (*embedded, error) {
 		stores: cmp.Or(o.Stores, process.OpenStores(memory)), cache: process.NewCache(memory)}
 	e.o.Threads, e.fewerThreads = process.Threads(o.Threads, memory)
 	e.o.Slots = min(o.Slots, e.o.Threads)
+	m := process.Machine(o.Threads, memory)
+	if o.Slots == 0 && o.Source == nil && !o.ToResult && m.Tasks(layout.LeastTaskMemory) > 1 {
+		e.machine = m
+	}
 	if o.Compaction != nil {
 		e.cache = o.Compaction.Cache
 	}
@@ -210,7 +217,7 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	files := work.New(work.Config{
 		Site: plan.Site{FS: fsys, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
 			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache,
-			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile},
+			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile, Machine: e.machine},
 		Published: e.o.Files, Compaction: e.o.Compaction, Scratch: e.space,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}
@@ -249,7 +256,7 @@ func (e *embedded) runJob(ctx context.Context, co *coordinator.Coordinator, watc
 	var wg sync.WaitGroup
 	var coErr, exErr error
 	wg.Go(func() { coErr = co.Run(all) })
-	buffers := process.LimitedBuffers(e.o.Memory)
+	buffers := process.LimitedBuffers(e.o.Threads, e.o.Memory)
 	pipe := transport.NewPipe(backend{Coordinator: co, discovery: transport.Discovery{Version: version.Version}})
 	defer func() {
 		stop()
@@ -305,6 +312,7 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 		},
 		// The plan of a job with queries needs DuckDB, so it is known to exist before the first attempt.
 		DuckDB: duckdb.Tested, Commands: true, MaxReducing: process.MaxReducing(e.o.Memory),
+		MaxSlots: e.machine.Threads,
 	})
 	if err == nil {
 		ex.Adopt(e.adopted)

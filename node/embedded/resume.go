@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/scratch"
@@ -60,7 +61,7 @@ func (e *embedded) takeJournal(ctx context.Context, id model.JobID) error {
 			e.o.Slots = 1
 		}
 		if left.programs {
-			e.o.Slots = e.o.programSlots()
+			e.o.Slots, e.machine = e.o.programSlots(), layout.Machine{}
 		}
 		if err := errors.Join(file.note(e.space.Dirs()[0]), e.space.SetCluster(string(id))); err != nil {
 			return err

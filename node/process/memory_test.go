@@ -11,7 +11,7 @@ func TestBuffersCountAgainstTheLimit(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	defer debug.SetMemoryLimit(math.MaxInt64)
 	const limit = 256 << 20
-	b := LimitedBuffers(limit)
+	b := LimitedBuffers(2, limit)
 	limitMemory(limit, 0)
 	if got := debug.SetMemoryLimit(-1); got != limit-programBytes {
 		t.Errorf("the heap may have %d bytes at first", got)
@@ -38,6 +38,26 @@ func TestSmallLimitsAreEnough(t *testing.T) {
 	for mib, want := range map[int64]int64{128: 64, 160: 64, 256: 84, 512: 256, 1024: 512} {
 		if got := AttemptMemory(mib << 20); got>>20 < want || got>>20 > want+2 {
 			t.Errorf("a limit of %d MiB: attempts have %d MiB, want %d", mib, got>>20, want)
+		}
+	}
+}
+
+func TestOneOfManyAttemptsLeavesTheBuffersOfALargeMachine(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	for _, c := range []struct {
+		threads int
+		most    int64
+		shrinks bool
+	}{{8, 1, true}, {32, 1, false}, {32, 0, true}} {
+		b := LimitedBuffers(c.threads, 12<<30)
+		b.Put(b.Get(4 << 20))
+		before := b.Taken()
+		b.Shrink(c.most)
+		if after := b.Taken(); (after < before) != c.shrinks {
+			t.Errorf("%+v: %d bytes have become %d", c, before, after)
+		}
+		if err := b.Close(); err != nil {
+			t.Error(err)
 		}
 	}
 }

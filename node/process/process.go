@@ -12,6 +12,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/collector"
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/storage/openfiles"
 	"github.com/sluice-engine/sluice/storage/scratch"
 )
@@ -46,10 +48,16 @@ func limitMemory(limit, buffers int64) {
 // limitSteps is the number of steps in which buffers reduce the limit of the heap. Each change stops all threads.
 const limitSteps = 64
 
-// LimitedBuffers returns the buffers of the process. Their size reduces the limit of the heap.
-func LimitedBuffers(limit int64) *memory.Buffers {
+// LimitedBuffers returns the buffers of a process with some threads. Their size reduces the limit of the heap.
+func LimitedBuffers(threads int, limit int64) *memory.Buffers {
 	step, last := max(limit/limitSteps, 1), int64(0)
-	return &memory.Buffers{Most: AttemptMemory(limit), Changed: func(taken int64) {
+	// An attempt shrinks the buffers to its own memory, which is a small part of a large machine. Returning gigabytes
+	// stops all other attempts, which then take them again. So the process keeps what a single sort would keep.
+	var kept int64
+	if m := Machine(threads, limit); m.Tasks(layout.LeastTaskMemory) > 1 {
+		kept = resources.SortBuffers.Of(m.Memory)
+	}
+	return &memory.Buffers{Most: AttemptMemory(limit), Kept: kept, Changed: func(taken int64) {
 		if rounded := (taken + step - 1) / step * step; rounded != last {
 			last = rounded
 			limitMemory(limit, rounded)
@@ -77,6 +85,12 @@ func Threads(wanted int, limit int64) (threads int, note string) {
 func AttemptMemory(limit int64) int64 {
 	const fixed = 128 << 20 // the program, and the states of codecs
 	return max(min(limit/2, (limit-fixed)/3*2), executor.MinMemory)
+}
+
+// Machine returns what a process with some threads and a memory limit offers to its tasks.
+func Machine(threads int, limit int64) layout.Machine {
+	threads, _ = Threads(threads, limit)
+	return layout.Machine{Threads: threads, Memory: AttemptMemory(limit)}
 }
 
 // reduceMemory is the part of the limit for each reduce attempt that writes. However small its share is, it needs a row

@@ -70,19 +70,9 @@ func (s *Survey) ClusterSlots() int {
 	return slots
 }
 
-// GroupedTasks is Tasks for a compaction on a cluster whose tasks read groups of files, and shuffle nothing. ok is
-// false if the job needs a shuffle.
-func (s *Survey) GroupedTasks(ctx context.Context, id model.JobID, uuid string) (j layout.Job, ok bool, err error) {
-	if !s.Partitioning.Rule.InPlace() || s.Schema.Input.Rows == 0 || len(s.Job.ClusterBy) > 1 {
-		return j, false, nil
-	}
-	// With so many slots, large files are divided into chunks of about the target size.
-	slots := int64(len(s.Files()))*int64(s.Job.OpenCost) + s.Schema.Input.Bytes
-	slots = slots/int64(s.Job.TargetFileSize) + 1
-	if j, err = s.Tasks(id, uuid, int(slots), model.ExecutionFused); err != nil {
-		return j, false, err
-	}
-	j.Conf.Grouped = true
-	j.Splits = groups.Make(ctx, s.fs, &j, s.Schema.Input.HasDeletes())
-	return j, j.Splits != nil, ctx.Err()
+// WithLeastMemory returns the job with the memory that each of its tasks needs if several divide a machine.
+func (s *Survey) WithLeastMemory(j layout.Job) (layout.Job, error) {
+	bytes, err := s.Schema.OutBytes(&s.Job)
+	j.Demand.Least = tasks.LeastMemory(&j, bytes)
+	return j, err
 }

@@ -2,6 +2,7 @@ package tasks
 
 import (
 	"math"
+	"slices"
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
@@ -9,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // The parts of a layout.Demand. If the estimate is too low, an attempt spills: it keeps its limit and writes the right
@@ -63,6 +65,44 @@ func DemandWithValues(d layout.Demand, values int64, columns int) layout.Demand 
 		d.Partitions = min(d.Partitions, pages.PartitionMemory(2*values, columns))
 	}
 	return d
+}
+
+// writtenGroups is the memory, in row groups, with which a task writes some of them while it gathers the next.
+const writtenGroups = 16
+
+// LeastMemory returns layout.Demand.Least for a job whose output has a size; 0 if it has only one task. A map task gets
+// room for all its pages, so that it has one piece for each partition. A task that writes files itself must not begin
+// to spill, because the job may have no scratch space.
+func LeastMemory(j *layout.Job, outBytes int64) int64 {
+	c, d := &j.Conf, j.Demand
+	if len(j.Splits) < 2 || layout.Fuses(c) {
+		return 0
+	}
+	least := max(layout.LeastTaskMemory, d.Fixed+writtenGroups*min(c.RowGroupBytes, c.TargetFileBytes))
+	for _, s := range j.Splits {
+		switch {
+		case c.Execution != model.ExecutionFused:
+			held := int64(float64(outBytes) * float64(s.Bytes) / float64(max(j.InputBytes, 1)))
+			least = max(least, d.Fixed+d.Partitions+held*int64(resources.Whole)/int64(resources.Pages))
+		case !streams(c, s):
+			all, ok := d.Of(s.Bytes)
+			if !ok {
+				return 0
+			}
+			least = max(least, all)
+		}
+	}
+	return least
+}
+
+// streams reports whether a fused task writes its rows as they come, because they are unsorted and of one partition.
+func streams(c *model.JobConf, s model.Split) bool {
+	p := &c.Partitioning
+	if len(c.SortBy) > 0 || !p.InPlace() {
+		return len(c.SortBy) == 0 && len(p.PartitionBy) == 0
+	}
+	first := p.Kind.PathOf(s.Chunks[0].RelPath)
+	return !slices.ContainsFunc(s.Chunks, func(c model.SplitChunk) bool { return p.Kind.PathOf(c.RelPath) != first })
 }
 
 // recordExpansion returns the memory for a byte of files that are not Parquet.

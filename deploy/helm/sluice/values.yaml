@@ -186,6 +186,7 @@ executor:
     maxUnavailable: 1
   extraArgs: []
   # An executor derives its threads from the CPU request, and its memory from the limit.
+  # Above 8 CPUs it runs several tasks of a job at once. Give it 1Gi for each CPU, so that it can use all of them.
   resources:
     requests: {cpu: "4", memory: 8Gi}
     limits: {memory: 8Gi}

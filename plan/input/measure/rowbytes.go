@@ -3,6 +3,7 @@ package measure
 import (
 	"context"
 	"io"
+	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -46,6 +48,12 @@ func (c *column) size(leaf *schema.Column, o block.Options) (int64, error) {
 }
 
 func rowBytes(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split) (float64, error) {
+	return RowBytesOn(ctx, 1, fsys, conf, item)
+}
+
+// RowBytesOn returns the answer of RowBytes, for which it divides the columns among some threads.
+func RowBytesOn(ctx context.Context, threads int, fsys vfs.FS, conf *model.JobConf,
+	item *model.Split) (float64, error) {
 	sc, _, err := parquet.JobSchema(conf)
 	if err != nil {
 		return 0, err
@@ -56,13 +64,12 @@ func rowBytes(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model
 	}
 	leaves := parquet.Leaves(sc)
 	columns := lists.Of(leaves, func(leaf *schema.Column) *column { return &column{enc: block.NewEncoder(leaf, o)} })
-	var rows, total int64
+	var rows int64
 	err = eachGroup(ctx, fsys, conf, item.Chunks, func(g *input.RowGroup) error {
 		n := min(g.Rows, item.Rows-rows)
-		for leaf, c := range columns {
-			if err := eachBatch(g, []int{leaf}, n, c.add); err != nil {
-				return err
-			}
+		add := func(leaf int) error { return eachBatch(g, []int{leaf}, n, columns[leaf].add) }
+		if err := parallel.Each(ctx, threads, len(columns), add); err != nil {
+			return err
 		}
 		rows += n
 		if rows == item.Rows {
@@ -73,12 +80,11 @@ func rowBytes(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model
 	if err != nil || rows == 0 {
 		return 0, err
 	}
-	for leaf, c := range columns {
-		size, err := c.size(leaves[leaf], o)
-		if err != nil {
-			return 0, err
-		}
-		total += size
-	}
-	return float64(total) / float64(rows), nil
+	var total atomic.Int64
+	err = parallel.Each(ctx, threads, len(columns), func(leaf int) error {
+		size, err := columns[leaf].size(leaves[leaf], o)
+		total.Add(size)
+		return err
+	})
+	return float64(total.Load()) / float64(rows), err
 }

@@ -1,4 +1,4 @@
-// Package groups divides the files of a compaction among direct tasks.
+// Package groups divides the files of a compaction, or of a merge into one partition, among direct tasks.
 //
 // A task has whole partitions, or a slice of a large one: neighbouring files that fill several new files. It divides
 // the rows of a slice evenly among these, so slices add no remainders. Small files can shrink to a tenth when they are
@@ -38,8 +38,10 @@ type chunk struct {
 	rows int64 // without deleted rows
 	size int64 // in the output, estimated
 	span order.Span
-	task int
+	task int // -1 while it has none
 }
+
+func newChunk(c model.SplitChunk) *chunk { return &chunk{SplitChunk: c, rows: c.Rows, task: -1} }
 
 // partition has chunks in the order of their rows.
 type partition []*chunk
@@ -48,33 +50,55 @@ func inputBytes(c *chunk) int64  { return c.Bytes }
 func outputBytes(c *chunk) int64 { return c.size }
 func outputRows(c *chunk) int64  { return c.rows }
 
-// Make returns the splits of a fused compaction as tasks; nil if it needs a shuffle. deletes states that a table has
-// deleted some of the rows.
-func Make(ctx context.Context, fsys vfs.FS, j *layout.Job, deletes bool) []model.Split {
+// Options describe the input of Make, and where its tasks run.
+type Options struct {
+	// Deletes states that a table has deleted some of the rows.
+	Deletes bool
+	// AtOnce is the number of tasks that one machine runs at a time. If these are several, Files are those of the job.
+	AtOnce int
+	Files  []layout.File
+	// Readers is the number of threads with which this process may read samples.
+	Readers int
+}
+
+// Make returns the splits of a fused compaction or merge as tasks; nil if its partitions cannot be divided so.
+func Make(ctx context.Context, fsys vfs.FS, j *layout.Job, o Options) []model.Split {
 	all, partitions := partitionsOf(j)
+	m := measurer{Options: o, fs: fsys, conf: &j.Conf}
+	total := lists.Sum(all, inputBytes)
+	long := lists.Filter(partitions, func(p partition) bool { return m.needsOneFileSlices(p, total) })
+	byFile := map[*chunk][]partition{} // by the first chunk of the partition
+	for i, parts := range m.oneFileSlices(ctx, long) {
+		byFile[long[i][0]] = parts
+	}
 	least := layout.SliceBytes(j.Conf.TargetFileBytes)
 	// With a limit of rows, each slice would have a last file with fewer rows.
 	isSmall := func(p partition) bool { return lists.Sum(p, inputBytes) < 2*least || j.Conf.Spec.MaxRowsPerFile > 0 }
-	m := measurer{fs: fsys, conf: &j.Conf, large: slices.DeleteFunc(slices.Clone(partitions), isSmall)}
+	m.large = lists.Filter(partitions, func(p partition) bool { return !isSmall(p) && byFile[p[0]] == nil })
 	sorted := len(j.Conf.SortBy) > 0
-	if (deletes && !m.countRows(ctx)) || (sorted && !m.findSpans(ctx)) {
+	if (o.Deletes && !m.countRows(ctx)) || (sorted && !m.findSpans(ctx)) {
 		return nil
 	}
 	m.estimateSizes(ctx)
 	cost := func(c *chunk) int64 { return c.Bytes + fileBytes }
 	k := packer{limit: min(max(lists.Sum(all, cost)/numTasks, leastTaskBytes), mostTaskBytes)}
 	for _, p := range partitions {
-		if isSmall(p) {
+		parts := byFile[p[0]]
+		switch {
+		case parts != nil:
+			all = append(all, slices.Concat(parts...)...) // in place of the chunks of p, which get no task
+		case isSmall(p):
 			k.addWhole(p, lists.Sum(p, cost))
 			continue
+		default:
+			parts = p.divide(least, sorted)
 		}
-		parts := p.divide(least, sorted)
 		if sorted && slices.ContainsFunc(parts, func(s partition) bool { return s.needsShuffle(least) }) {
 			return nil
 		}
 		k.addSlices(parts)
 	}
-	return k.fill(all)
+	return k.fill(slices.DeleteFunc(all, func(c *chunk) bool { return c.task < 0 }))
 }
 
 // Sizes estimates the output of those partitions of a compaction that may fill several files, by their paths.
@@ -95,11 +119,14 @@ func partitionsOf(j *layout.Job) (all partition, partitions []partition) {
 	index := map[string]int{}
 	for _, s := range j.Splits {
 		for _, own := range s.Chunks {
-			name := j.Conf.Partitioning.Kind.PathOf(own.RelPath)
+			name := ""
+			if p := &j.Conf.Partitioning; p.InPlace() {
+				name = p.Kind.PathOf(own.RelPath)
+			}
 			if _, known := index[name]; !known {
 				index[name], partitions = len(partitions), append(partitions, nil)
 			}
-			c := &chunk{SplitChunk: own, rows: own.Rows}
+			c := newChunk(own)
 			all, partitions[index[name]] = append(all, c), append(partitions[index[name]], c)
 		}
 	}

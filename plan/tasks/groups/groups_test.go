@@ -75,7 +75,7 @@ func TestMake(t *testing.T) {
 				j.Conf.SortBy = []string{"id"}
 			}
 			var files [][]string
-			for _, task := range groups.Make(withExecutors(t, c.rowBytes, c.spans), vfs.OS, j, false) {
+			for _, task := range groups.Make(withExecutors(t, c.rowBytes, c.spans), vfs.OS, j, groups.Options{}) {
 				files = append(files, lists.Of(task.Chunks, func(c model.SplitChunk) string { return c.Path }))
 			}
 			if got := fmt.Sprint(files); got != c.want {
@@ -86,7 +86,7 @@ func TestMake(t *testing.T) {
 }
 
 func TestDeletedRowsThatNobodyCountsNeedAShuffle(t *testing.T) {
-	if tasks := groups.Make(t.Context(), vfs.OS, compaction(64<<20, "aa"), true); tasks != nil {
+	if tasks := groups.Make(t.Context(), vfs.OS, compaction(64<<20, "aa"), groups.Options{Deletes: true}); tasks != nil {
 		t.Errorf("got the tasks %+v", tasks)
 	}
 }

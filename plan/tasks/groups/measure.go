@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/inspect"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/measure"
@@ -24,9 +25,11 @@ const (
 
 // measurer completes the chunks of the partitions that may be divided.
 type measurer struct {
-	fs    vfs.FS
-	conf  *model.JobConf
-	large []partition
+	Options
+	fs     vfs.FS
+	conf   *model.JobConf
+	large  []partition
+	byPath map[[2]string]*layout.File // Files, by Path and RelPath; nil until one is needed
 }
 
 // askEach has executors read each chunk, and reports whether all have an answer. The coordinator does not read the
@@ -60,51 +63,55 @@ func (m *measurer) findSpans(ctx context.Context) bool {
 	return ok
 }
 
-// section is a part of a partition, whose first rows are a sample.
-type section struct {
-	partition
-	last     bool    // of its partition
-	rowBytes float64 // of the sample in the input
-}
-
 // estimateSizes sets the sizes of the chunks in the output. A section shrinks like its sample or that of the next one,
 // whichever shrinks more, because an estimate that is too low does no harm.
 func (m *measurer) estimateSizes(ctx context.Context) {
-	var sections []section
-	var items []model.Split
+	var sections []partition
+	var isLast []bool // of its partition
 	for _, p := range m.large {
 		from := 0
 		for _, to := range layout.EvenRuns(lists.Of(p, inputBytes), layout.SliceBytes(m.conf.TargetFileBytes)) {
-			item, rowBytes := m.sampleOf(p[from:to])
-			sections, items = append(sections, section{p[from:to], to == len(p), rowBytes}), append(items, item)
+			sections, isLast = append(sections, p[from:to]), append(isLast, to == len(p))
 			from = to
 		}
 	}
-	ratios := make([]float64, len(items))
-	for i, answer := range measure.RowBytes.Ask(ctx, m.conf, items) {
-		if answer == nil {
-			own, err := measure.RowBytes.Read(ctx, m.fs, m.conf, &items[i])
-			if err != nil {
-				continue // the task reports the file, and the section is not divided
-			}
-			answer = &own
-		}
-		ratios[i] = *answer / sections[i].rowBytes
-	}
+	ratios := m.ratios(ctx, sections, min(sampleGroups*m.conf.RowGroupBytes, m.conf.TargetFileBytes, maxSampleBytes))
 	for i, s := range sections {
 		ratio := ratios[i]
-		if !s.last {
+		if !isLast[i] {
 			ratio = min(ratio, ratios[i+1])
 		}
-		for _, c := range s.partition {
+		if !m.conf.Partitioning.InPlace() {
+			ratio = min(ratio, 1) // a merge may copy pages that are smaller than its own
+		}
+		for _, c := range s {
 			c.size = int64(ratio * float64(c.Bytes) * float64(c.rows) / float64(c.Rows))
 		}
 	}
 }
 
-// sampleOf returns the first rows of a section, and their mean size in the input.
-func (m *measurer) sampleOf(p partition) (item model.Split, rowBytes float64) {
-	want := min(sampleGroups*m.conf.RowGroupBytes, m.conf.TargetFileBytes, maxSampleBytes)
+// ratios returns the factor by which the size of the first bytes of each section changes. It is 0 if they cannot be
+// read: the task then reports the file, and the section is not divided.
+func (m *measurer) ratios(ctx context.Context, sections []partition, sampleBytes int64) []float64 {
+	items, rowBytes := make([]model.Split, len(sections)), make([]float64, len(sections))
+	for i, s := range sections {
+		items[i], rowBytes[i] = sampleOf(s, sampleBytes)
+	}
+	ratios, answers := make([]float64, len(items)), measure.RowBytes.Ask(ctx, m.conf, items)
+	threads := max(m.Readers/max(len(items), 1), 1)
+	_ = parallel.Each(ctx, max(m.Readers, 1), len(items), func(i int) error { // the caller checks ctx
+		if answers[i] != nil {
+			ratios[i] = *answers[i] / rowBytes[i]
+		} else if own, err := measure.RowBytesOn(ctx, threads, m.fs, m.conf, &items[i]); err == nil {
+			ratios[i] = own / rowBytes[i]
+		}
+		return nil
+	})
+	return ratios
+}
+
+// sampleOf returns the rows in the first bytes of a section, and their mean size in the input.
+func sampleOf(p partition, want int64) (item model.Split, rowBytes float64) {
 	for _, c := range p[:min(len(p), maxSampleFiles)] {
 		if item.Bytes >= want {
 			break
