@@ -60,6 +60,10 @@ type Partitioning struct {
 	// Band is the number of neighbouring buckets whose partitions share pages in a staged job, except those in Own; 0
 	// means that there are no bands. A reduce task separates them, on scratch if they do not fit into its memory.
 	Band int `json:"band,omitempty"`
+	// Spread is the least number of buckets of a numbered partitioner with directories, in a shuffle. The bucket of a
+	// partition then depends on its directory, too, so that more tasks than N can write; see Ring. 0 means that the
+	// bucket is the number.
+	Spread int `json:"spread,omitempty"`
 	// KeepColumns says that the columns of PartitionBy stay in the files, too.
 	KeepColumns bool `json:"keep_columns,omitempty"`
 	// RowGroups says that round_robin puts all rows of a row group into one partition, so that its pages can be copied.
@@ -120,7 +124,7 @@ func (p Partitioning) Dropped() []string {
 	return out
 }
 
-// Numbered reports whether the bucket is the number of the partition.
+// Numbered reports whether partitions have numbers. The number is the bucket, except with Parts or Spread.
 func (p Partitioning) Numbered() bool {
 	return p.Kind == PartitionHash || p.Kind == PartitionRange || p.Kind == PartitionRoundRobin ||
 		p.Kind == PartitionShuffled
@@ -154,7 +158,7 @@ func (p Partitioning) Joins() bool { return p.Coalesce && len(p.PartitionBy) == 
 func (p Partitioning) NumBuckets() int {
 	switch {
 	case p.Numbered():
-		return p.N * max(p.Parts, 1)
+		return max(p.N*max(p.Parts, 1), p.Spread)
 	case p.Kind == PartitionValue, p.InPlace():
 		return p.Buckets
 	}

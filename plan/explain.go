@@ -70,6 +70,9 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 	if in.ShuffleBytes, err = partitioning.ShuffleBytes(ctx, p.Rows(), &p.Tasks, p.request.SlotMemory); err != nil {
 		return e, err
 	}
+	if in.Sample, err = partitioning.SamplePartitions(ctx, p.Rows(), &p.Tasks); err != nil {
+		return e, err
+	}
 	if exact {
 		if in.Partitions, err = p.Rows().PartitionRows(ctx, p.Tasks, p.request.Threads); err != nil {
 			return e, err

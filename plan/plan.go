@@ -92,6 +92,8 @@ type Request struct {
 	// Slots is the number of tasks that can run at a time, and SlotMemory the least memory of one; 0 if it is not known.
 	Slots      int
 	SlotMemory int64
+	// ClusterThreads is the number of threads of all executors, in a Cluster; 0 if it has none yet.
+	ClusterThreads int
 	// Search is needed only by jobs that change single rows.
 	Search rowchange.Resources
 	// Compaction is a choice of files that the caller has made and shown already, or nil.

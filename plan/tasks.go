@@ -98,7 +98,10 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 		}
 	}
 	s.Partitioning.OneShuffle = r.Execution != model.ExecutionFused
-	s.Partitioning.Slots = r.Slots
+	s.Partitioning.Threads, s.Partitioning.Slices = r.Threads, r.Cluster
+	if r.Cluster {
+		s.Partitioning.Threads = r.ClusterThreads
+	}
 	s = s.WithAttemptMemory(r.SlotMemory, r.Execution)
 	for i := known; r.Warn != nil && i < len(s.Notes); i++ {
 		r.Warn(s.Notes[i].Text)

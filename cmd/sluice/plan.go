@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -129,7 +130,8 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 		if err != nil {
 			return e, err
 		}
-		d.ClusterThreads, d.Machine = clusterThreads(executors), largestMachine(executors)
+		d.ClusterThreads, d.SlotMemory = clusterResources(executors)
+		d.Machine = largestMachine(executors)
 	}
 	d.Exact = exact
 	if e, err = embedded.Explain(ctx, d, j.JobSpec); err != nil {
@@ -152,14 +154,18 @@ func largestMachine(executors []model.ExecutorStatus) (m layout.Machine) {
 	return m
 }
 
-// clusterThreads returns the number of threads of a cluster.
-func clusterThreads(executors []model.ExecutorStatus) (threads int) {
+// clusterResources returns the number of threads of a cluster, and the least memory of a slot.
+func clusterResources(executors []model.ExecutorStatus) (threads int, slotMemory int64) {
 	for _, e := range executors {
-		if e.State == model.ExecutorAlive {
-			threads += e.Threads
+		if e.State != model.ExecutorAlive {
+			continue
+		}
+		threads += e.Threads
+		if each := e.Memory / int64(max(e.Slots, 1)); each > 0 {
+			slotMemory = min(cmp.Or(slotMemory, each), each)
 		}
 	}
-	return max(threads, 1)
+	return max(threads, 1), slotMemory
 }
 
 // writeSchema writes the columns of an input as a schema file.

@@ -118,6 +118,8 @@ type PlanJob struct {
 	Submitted time.Time
 	// Machine is the largest executor. The shell sets it when the plan begins.
 	Machine layout.Machine
+	// Threads is the number of threads of all executors that take tasks.
+	Threads int
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

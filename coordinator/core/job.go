@@ -473,26 +473,16 @@ func (c *Core) reduceInput(j *job, n int) layout.ReduceInput {
 		of := j.sizesOf(n)
 		sizes.Add(of.Buckets(), of.Hot())
 	}
-	in := layout.ReduceInput{
-		NumBuckets:      conf.Partitioning.NumBuckets(),
-		Buckets:         sizes.Buckets(),
-		TargetFileBytes: conf.TargetFileBytes,
-		Threads:         c.sched.Threads(),
-	}
 	if j.runsProgram(n) || len(needs) > 1 {
-		in.MaxTaskBytes = j.Planned[n].TaskBytes
+		in := layout.ReduceInput{NumBuckets: conf.Partitioning.NumBuckets(), Buckets: sizes.Buckets(),
+			TargetFileBytes: conf.TargetFileBytes, MaxTaskBytes: j.Planned[n].TaskBytes, Threads: c.sched.Threads()}
 		if j.runsProgram(n) { // an attempt uses all threads of a slot, and the start of a program takes time
 			in.Threads = c.sched.Slots(j.shapes[n].Program)
 		}
 		return in
 	}
-	in.Hot = sizes.Hot()
-	in.Parts, in.Band = conf.Partitioning.Parts, conf.Partitioning.Band
-	in.CutByKeys = layout.CutsByKeys(&conf)
-	in.Slices = conf.Slices() && !j.sharesValues(needs)
-	in.Sorted, in.Keys = conf.SortsRuns(), j.Stages[needs[0]].keySamples()
-	in.Join = conf.Partitioning.Joins()
-	in.Rebalance = conf.Partitioning.Rebalance
-	in.MinBytes = conf.Partitioning.MinBytes
+	in := layout.ReduceInputOf(&conf, &sizes, c.sched.Threads())
+	in.Slices = in.Slices && !j.sharesValues(needs)
+	in.Keys = j.Stages[needs[0]].keySamples()
 	return in
 }

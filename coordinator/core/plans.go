@@ -86,7 +86,8 @@ func (c *Core) beginPlan(j *job) {
 	if spec.Key == c.firstOfChain(j).Request { // a client sets this key for coordinators that do not support requests
 		spec.Key = ""
 	}
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, Submitted: c.firstOfChain(j).Submitted})
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, Submitted: c.firstOfChain(j).Submitted,
+		Threads: c.sched.Threads()})
 }
 
 // stopPlan ends the planning of a job that is stopped.

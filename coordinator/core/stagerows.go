@@ -86,7 +86,7 @@ func (j *job) countStages(r *model.Receipt) {
 		}
 		if len(j.Planned) == 0 {
 			if j.Conf.Partitioning.MapsPartitions() {
-				hot.Add(nil, st.Sizes.Hot())
+				hot.Add(nil, st.Sizes.HotPartitions(j.Conf.Partitioning))
 			}
 		} else if p := j.Planned[n].Program; p != nil && len(p.Reads) > 0 && st.Fixed {
 			// All tasks read these rows. The plan only has an estimate for text, but tasks of older versions report none.

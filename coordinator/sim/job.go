@@ -2,6 +2,8 @@ package sim
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
@@ -26,7 +28,7 @@ type simJob struct {
 	spec       model.JobSpec
 	splits     [][]row
 	buckets    int
-	paths      int // number of values of the partition column; 0 if partitions have numbers
+	paths      int // number of values of the partition column; 0 if partitions have only numbers
 	dir        *directory
 	asked      int        // number of submissions so far
 	badSplit   int        // index of a split that cannot be read; -1 for none
@@ -84,6 +86,10 @@ func (w *World) newJob(number int) {
 		j.paths = w.rng.between(1, 6)
 	default:
 		j.spec.By, j.spec.N = []string{"x"}, numBuckets
+		if len(j.splits)%3 == 0 { // each directory has two numbers
+			j.spec.PartitionBy, j.spec.N = []string{"type"}, 2
+			j.paths = len(j.splits)
+		}
 	}
 	if w.rng.chance(300) {
 		j.spec.Replicas = []int{1, 2, 2, 2}[w.rng.intn(4)]
@@ -216,6 +222,7 @@ func (j *simJob) plan(id model.JobID) layout.Job {
 	if p.Conf.Partitioning.Kind == model.PartitionValue {
 		p.Conf.Partitioning.Buckets = numBuckets
 	}
+	p.Conf.Partitioning = layout.WithSpread(p.Conf.Partitioning, numBuckets, 0)
 	j.planStages(&p)
 	for i, rows := range j.splits {
 		n := int64(len(rows))
@@ -256,7 +263,11 @@ func (j *simJob) keyOf(stage int, r row) model.PartitionKey {
 	if v >= uint32(paths) {
 		v = 0
 	}
-	return model.PartitionKey{Bucket: (v * 7) % numBuckets, Path: fmt.Sprint("type=", v)}
+	path := fmt.Sprint("type=", v)
+	if n := uint32(j.spec.N); n > 0 && len(j.stages) == 0 {
+		return model.PartitionKey{Bucket: model.Ring(numBuckets).Bucket(r.hash/uint32(2*paths)%n, path), Path: path}
+	}
+	return model.PartitionKey{Bucket: (v * 7) % numBuckets, Path: path}
 }
 
 // mapOutput returns the report of a map attempt that has finished.
@@ -288,12 +299,9 @@ func (w *World) mapOutput(id model.AttemptID) model.MapOutput {
 			o.Buckets = append(o.Buckets, model.BucketSize{Bucket: uint32(b), Rows: n, Bytes: n * rowBytes})
 		}
 	}
-	if paths := j.pathsOf(stage); paths > 0 {
-		for v := range paths {
-			k := model.PartitionKey{Bucket: (uint32(v) * 7) % numBuckets, Path: fmt.Sprint("type=", v)}
-			if n := perKey[k]; n > 0 {
-				o.Hot = append(o.Hot, model.ValueSize{Key: k, Rows: n, Bytes: n * rowBytes})
-			}
+	if j.pathsOf(stage) > 0 {
+		for _, k := range slices.SortedFunc(maps.Keys(perKey), model.PartitionKey.Compare) {
+			o.Hot = append(o.Hot, model.ValueSize{Key: k, Rows: perKey[k], Bytes: perKey[k] * rowBytes})
 		}
 	}
 	o.Values = int64(len(perKey))

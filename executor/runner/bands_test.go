@@ -60,12 +60,15 @@ func TestBandsKeepEachRowInItsPlace(t *testing.T) {
 				return j
 			}
 			plain := plan()
+			plain.conf.Partitioning.Spread = 0
 			plain.runAll(t)
 			for _, memory := range []int64{64 << 20, 30_000} {
 				j := plan()
 				p := layout.WithBands(j.conf.Partitioning, 2)
 				if p.Parts == 0 {
-					p.Own = [][]byte{[]byte(p.OwnText(*hottest(plain.maps)))}
+					own := *hottest(plain.maps)
+					own.Bucket = p.Ring().Bucket(own.Bucket, own.Path)
+					p.Own = [][]byte{[]byte(p.OwnText(own))}
 				}
 				j.conf.Partitioning, j.env.MemoryBytes = p, memory
 				j.runAll(t)
@@ -84,6 +87,47 @@ func TestBandsKeepEachRowInItsPlace(t *testing.T) {
 				}
 				if left, err := os.ReadDir(j.env.ScratchDir); err != nil || len(left) != len(j.maps) {
 					t.Errorf("scratch has %v (%v), want only the map outputs", left, err)
+				}
+			}
+		})
+	}
+}
+
+// More tasks than -n write, and each directory gets the files that it would get without the spread.
+func TestSpreadDirectoriesKeepTheirFiles(t *testing.T) {
+	testpart.Only(t, "gate", "race", "platforms")
+	files, want := typesFiles(t, 1, 4, 100, 20)
+	id := []string{"id"}
+	for name, spec := range map[string]model.JobSpec{
+		"hash":          {By: id, N: 2},
+		"shared pages":  {By: id, N: 2, MaxPartitionValues: 3},
+		"sorted ranges": {RangeBy: id, N: 2, SortWithin: []string{"id desc"}},
+		"merged ranges": {RangeBy: id},
+		"round robin":   {N: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec.Input, spec.NoFsync = files, true
+			spec.PartitionBy, spec.SplitSize = byValue.PartitionBy, 64<<10
+			plain, _ := surveyed(t, spec, 2, model.ExecutionStaged)
+			j, _ := surveyed(t, spec, 2, model.ExecutionStaged)
+			plain.conf.Partitioning.Spread = 0
+			plain.runAll(t)
+			j.taskBytes = lists.Sum(plain.maps, func(m model.MapOutput) int64 { return m.Bytes }) / 8
+			j.runAll(t)
+			j.checkOutput(t, want)
+			if got, want := j.idsByPartition(t), plain.idsByPartition(t); !maps.EqualFunc(got, want, slices.Equal) {
+				t.Errorf("got %v, want %v", got, want)
+			}
+			if got, want := listFiles(t, j.conf.Out), listFiles(t, plain.conf.Out); !slices.Equal(got, want) {
+				t.Errorf("got the files %v, want %v", got, want)
+			}
+			ranges := lists.Count(j.ranges(), func(r model.ReduceRange) bool { return r.Only == nil })
+			if ranges <= 2 {
+				t.Errorf("%d tasks share the small partitions, want more than there are numbers", ranges)
+			}
+			for _, w := range j.writes {
+				if slices.ContainsFunc(w.Hot, func(v model.ValueSize) bool { return v.Key.Bucket >= 2 }) {
+					t.Errorf("a task reports the partitions %v, want their numbers", w.Hot)
 				}
 			}
 		})

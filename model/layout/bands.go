@@ -3,8 +3,8 @@ package layout
 import "github.com/sluice-engine/sluice/model"
 
 const (
-	// usualBands is the number of bands of a large job. It gives a thousand slots a reduce task each, and does not
-	// depend on the executors, because a cluster may have none yet when the job is planned.
+	// usualBands is the number of bands of a large job, unless the cluster has threads for more. It is no lower on a
+	// small cluster, because that can grow after the job is planned.
 	usualBands = model.DefaultBuckets
 	// fewBands is how far that number falls for a table with so many columns that its chunks would be small.
 	fewBands = usualBands / 4
@@ -17,25 +17,50 @@ const (
 )
 
 // Bands returns about how many bands a job should have, or 0 if every partition should have its own pages. fitting is
-// the number of partitions for which an attempt has memory, and slots that of the tasks that can run at a time.
-func (s Sharing) Bands(fitting int64, slots int) int {
+// the number of partitions for which an attempt has memory.
+func (s Sharing) Bands(fitting int64) int {
 	tooMany := s.Values > fitting
 	smallPieces := s.Values >= leastBanding*usualBands && s.Bytes/(s.Segments*s.Values) < smallPiece
 	if !tooMany && !smallPieces && !s.hasSmallChunks() {
 		return 0
 	}
-	most := max(min(usualBands, s.withLargeChunks()), fewBands, int64(slots), s.Bytes/largestBand)
-	n := min(s.inMemory(), most, fitting)
-	if !tooMany && n*leastBanding > s.Values {
+	all := s.unfiltered()
+	most := max(min(usualBands, all.withLargeChunks()), fewBands, all.Bytes/largestBand)
+	n := max(min(all.inMemory(), most), min(all.forThreads(), all.Values/leastBanding))
+	n = min(n, fitting)
+	if !tooMany && n*leastBanding > all.Values {
 		return 0
 	}
 	return int(n)
 }
 
+// A spread has one bucket for every valuesPerBucket values that may have pages of their own, and at least leastSpread.
+const (
+	valuesPerBucket = 8
+	leastSpread     = 16
+)
+
+// WithSpread returns the partitioning of a shuffle whose reduce tasks write files. If it has numbers and directories,
+// it gets the buckets that the directories alone would have. Each bucket can have shared pages in a map task, so a job
+// with a low limit of values gets only as many as the threads of its reduce tasks need.
+func WithSpread(p model.Partitioning, buckets, threads int) model.Partitioning {
+	if !p.Numbered() || len(p.PartitionBy) == 0 || p.Parts > 0 {
+		return p
+	}
+	p.Spread = buckets
+	if p.MaxValues > 0 {
+		p.Spread = min(buckets, max(p.MaxValues/valuesPerBucket, waves*threads, leastSpread))
+	}
+	return p
+}
+
 // WithBands returns a partitioning with about n bands.
 func WithBands(p model.Partitioning, n int) model.Partitioning {
-	if !p.Numbered() {
+	switch {
+	case !p.Numbered():
 		p.Buckets = n
+	case p.Spread > 0:
+		p.Spread = n
 	}
 	p.Band = (p.NumBuckets() + n - 1) / n
 	if parts := max(p.Parts, 1); p.Band > parts {

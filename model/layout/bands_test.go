@@ -14,19 +14,40 @@ func TestNumberOfBands(t *testing.T) {
 	const plenty = math.MaxInt64
 	for name, c := range map[string]struct {
 		bytes, values, fitting int64
-		columns, slots, want   int
+		columns, threads, want int
 	}{
 		"few partitions":   {bytes: 100 << 30, values: 200, columns: 20, fitting: plenty},
 		"in memory":        {bytes: 12 << 30, values: 10_000, columns: 20, fitting: plenty, want: 384},
 		"no executors yet": {bytes: 10 << 40, values: 10_000, columns: 20, fitting: plenty, want: 1024},
-		"many slots":       {bytes: 10 << 40, values: 10_000, columns: 20, fitting: plenty, slots: 3000, want: 3000},
+		"few threads":      {bytes: 10 << 40, values: 10_000, columns: 20, fitting: plenty, threads: 8, want: 1024},
+		"four waves":       {bytes: 10 << 40, values: 10_000, columns: 20, fitting: plenty, threads: 400, want: 1600},
+		"large pieces":     {bytes: 10 << 40, values: 10_000, columns: 20, fitting: plenty, threads: 3200, want: 2048},
+		"large chunks":     {bytes: 1 << 40, values: 2000, columns: 1000, fitting: plenty, threads: 3200, want: 256},
+		"large tasks":      {bytes: 4 << 30, values: 10_000, columns: 20, fitting: plenty, threads: 3200, want: 1024},
 		"100 TiB":          {bytes: 100 << 40, values: 200_000, columns: 20, fitting: plenty, want: 10_240},
 		"many columns":     {bytes: 1 << 40, values: 2000, columns: 1000, fitting: plenty, want: 256},
 		"little memory":    {bytes: 1 << 40, values: 300, columns: 1000, fitting: 200, want: 200},
 	} {
-		s := Sharing{Bytes: c.bytes, Values: c.values, Columns: c.columns, Segments: c.bytes / (256 << 20)}
-		if got := s.Bands(c.fitting, c.slots); got != c.want {
+		s := Sharing{Bytes: c.bytes, Values: c.values, Columns: c.columns, Segments: c.bytes / (256 << 20),
+			Threads: c.threads}
+		if got := s.Bands(c.fitting); got != c.want {
 			t.Errorf("%s: %d bands, want %d", name, got, c.want)
+		}
+		s.AllBytes, s.AllValues = s.Bytes, s.Values
+		s.Bytes /= 1000
+		if got := s.Bands(c.fitting); got != c.want {
+			t.Errorf("%s: %d bands with a filter, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestSharedValuesHaveBucketsForAllThreads(t *testing.T) {
+	for threads, want := range map[int]int{2: 64, 50: 200, 1000: 256} {
+		s := Sharing{Bytes: 1 << 30, Values: 10_000, Columns: 20, Segments: 8, Threads: threads}
+		filtered := s
+		filtered.Bytes, filtered.AllBytes = 1<<20, s.Bytes
+		if s.Buckets() != want || filtered.Buckets() != want {
+			t.Errorf("%d threads: %d buckets, and %d with a filter; want %d", threads, s.Buckets(), filtered.Buckets(), want)
 		}
 	}
 }

@@ -71,6 +71,8 @@ type ExplainInput struct {
 	// ShuffleBytes is the size of the map outputs by a trial; 0 means that it is taken to be OutBytes.
 	ShuffleBytes int64
 	Threads      int // of all executors together
+	// Sample has the sizes of partitions. Without it, they are taken to be equal.
+	Sample PartitionSample
 	// Partitions are all partitions of the job, by path and bucket, if its rows were counted; else nil.
 	Partitions []PartitionRows
 }
@@ -194,6 +196,9 @@ func Explain(in ExplainInput) Explanation {
 	}
 	e.exactly(in)
 	e.shuffle(p, in)
+	if c := in.Job.Change; c != nil { // these tasks write stored files again
+		e.WriteTasks.Value += int64(len(c.Splits))
+	}
 	if in.Job.InputRows == 0 {
 		e.Partitions, e.FilesOut = figure(0, Exact), figure(0, Exact)
 		if in.Job.Conf.KeepsSchema(&p) {
@@ -212,6 +217,9 @@ func Explain(in ExplainInput) Explanation {
 				f.Kind = UpperBound
 			}
 		}
+	}
+	if in.Sample.Selected > 0 { // the tasks are those for the selected rows
+		e.WriteTasks.Kind = Estimate
 	}
 	e.AddNotes(in.Job.Notes...)
 	e.warn(p, in, distinct, full)
@@ -276,13 +284,7 @@ func (e *Explanation) shuffle(p model.Partitioning, in ExplainInput) {
 		return
 	}
 	e.ShuffleBytes = figure(cmp.Or(in.ShuffleBytes, in.OutBytes), Estimate)
-	r := ReduceInput{Buckets: []model.BucketSize{{Bytes: in.OutBytes}}, TargetFileBytes: in.Job.Conf.TargetFileBytes,
-		Threads: in.Threads}
-	tasks := in.OutBytes/r.TaskBytes() + 1
-	if e.TwoLevels {
-		tasks = min(tasks, int64(cmp.Or(p.NumBands(), p.Buckets)+len(p.Own)))
-	}
-	e.WriteTasks = figure(max(min(tasks, e.Partitions.Value), 1), Estimate)
+	e.WriteTasks = figure(likelyTasks(&in, e.ShuffleBytes.Value, e.Partitions.Value), Estimate)
 }
 
 // distinctValues combines the partition columns: the product is an upper bound, limited by the number of rows.

@@ -19,6 +19,18 @@ func (s *Sizes) LargestHot(n int) (values []model.ValueSize) {
 	return values
 }
 
+// HotPartitions returns the sizes of Hot under the keys that users know: those of a numbered partition have its number
+// as their bucket. The keys are in no order, and the parts of a partition have the same one.
+func (s *Sizes) HotPartitions(p model.Partitioning) []model.ValueSize {
+	values, ring := make([]model.ValueSize, 0, len(s.hot)), p.Ring()
+	for _, v := range s.hot {
+		v.Key = ring.WithNumber(v.Key)
+		v.Key.Bucket = p.PartitionOf(v.Key.Bucket)
+		values = append(values, v)
+	}
+	return values
+}
+
 // Largest returns the n partitions with the most bytes, largest first, and the rows of all partitions. The sizes of
 // numbered partitions are exact unless they share bands, and their keys have the number as the bucket. The others are
 // those of Hot.
@@ -34,10 +46,7 @@ func (s *Sizes) Largest(p model.Partitioning, n int) (values []model.ValueSize, 
 	}
 	if !p.Numbered() || len(p.PartitionBy) > 0 || p.Band > max(p.Parts, 1) {
 		var whole Sizes
-		for _, v := range s.hot {
-			v.Key.Bucket = p.PartitionOf(v.Key.Bucket)
-			whole.Add(nil, []model.ValueSize{v})
-		}
+		whole.Add(nil, s.HotPartitions(p))
 		return whole.LargestHot(n), rows
 	}
 	for _, v := range sums {

@@ -57,6 +57,16 @@ type Sharing struct {
 	// Segments is the number of map outputs and their spills, and Values the mean number of partitions in one.
 	Segments, Values int64
 	TargetFileBytes  int64
+	// AllBytes and AllValues are Bytes and Values without the job's filter; 0 if they are the same.
+	AllBytes, AllValues int64
+	Threads             int // of all executors together
+}
+
+// unfiltered returns the figures that determine how many bands or buckets share pages. A sample can miss the rows that
+// a filter selects, and too few of them would leave most threads without a reduce task.
+func (s Sharing) unfiltered() Sharing {
+	s.Bytes, s.Values = max(s.Bytes, s.AllBytes), max(s.Values, s.AllValues)
+	return s
 }
 
 const (
@@ -78,11 +88,12 @@ func (s Sharing) Buckets() int {
 	if !s.hasSmallChunks() {
 		return 0
 	}
-	n := s.inMemory()
-	if n > model.DefaultBuckets || n*leastSharing > s.Values {
+	all := s.unfiltered()
+	n := all.inMemory()
+	if n > model.DefaultBuckets || n*leastSharing > all.Values {
 		return 0
 	}
-	return int(n)
+	return int(max(n, min(all.forThreads(), all.Values/leastSharing)))
 }
 
 func (s Sharing) hasSmallChunks() bool {
@@ -97,6 +108,12 @@ func (s Sharing) withLargeChunks() int64 { return s.Bytes / s.Segments / int64(s
 func (s Sharing) inMemory() int64 {
 	n := min(s.Bytes/smallBucket, manyBuckets, s.withLargeChunks(), s.Values/leastSharing)
 	return max(n, s.Bytes/largeBucket, 1)
+}
+
+// forThreads returns the number of reduce tasks that gives each thread several, as far as tasks, pieces and chunks
+// stay large.
+func (s Sharing) forThreads() int64 {
+	return min(waves*int64(s.Threads), s.Bytes/minReduceTaskBytes, s.Bytes/s.Segments/smallPiece, s.withLargeChunks())
 }
 
 // MayHaveLargeValues reports whether the sizes of values matter: not if all of them fit into one bucket and one file.

@@ -12,6 +12,8 @@ import (
 // own tasks.
 const (
 	minReduceTaskBytes = 4 << 20
+	// waves is the number of tasks for each thread.
+	waves = 4
 	// maxHotTasks limits ReduceRange.Except, which lists the hot values, so that it fits into one journal entry. More
 	// values than this exceed the task size only if that is far below the target file size.
 	maxHotTasks = 512
@@ -105,20 +107,34 @@ type ReduceInput struct {
 	MinBytes int64
 }
 
+// ReduceInputOf returns the input for the tasks that write the files of a shuffle, without Keys.
+func ReduceInputOf(c *model.JobConf, sizes *Sizes, threads int) ReduceInput {
+	p := &c.Partitioning
+	return ReduceInput{
+		NumBuckets: p.NumBuckets(), Buckets: sizes.Buckets(), Hot: sizes.Hot(), Parts: p.Parts, Band: p.Band,
+		TargetFileBytes: c.TargetFileBytes, Threads: threads,
+		Slices: c.Slices(), Sorted: c.SortsRuns(), CutByKeys: CutsByKeys(c),
+		Join: p.Joins(), Rebalance: p.Rebalance, MinBytes: p.MinBytes,
+	}
+}
+
 // ReduceTaskBytes returns how many of total bytes a reduce task should read: a quarter of a thread's share, so that all
 // threads end at about the same time. The upper limit is a target file, which limits the work that a failed attempt
 // loses. The lower limit is 4 MiB, because opening every map output costs more than smaller tasks gain.
 func ReduceTaskBytes(total, targetFile int64, threads int) int64 {
-	return max(minReduceTaskBytes, min(total/int64(4*max(threads, 1)), targetFile))
+	return max(minReduceTaskBytes, min(total/int64(waves*max(threads, 1)), targetFile))
 }
 
 // TaskBytes is ReduceTaskBytes of the input.
 func (p ReduceInput) TaskBytes() int64 {
-	total := lists.Sum(p.Buckets, func(b model.BucketSize) int64 { return b.Bytes })
 	if p.MaxTaskBytes > 0 && p.MaxTaskBytes < minReduceTaskBytes {
 		return p.MaxTaskBytes // tests divide small data
 	}
-	return ReduceTaskBytes(total, cmp.Or(p.MaxTaskBytes, p.TargetFileBytes), p.Threads)
+	return ReduceTaskBytes(p.totalBytes(), cmp.Or(p.MaxTaskBytes, p.TargetFileBytes), p.Threads)
+}
+
+func (p ReduceInput) totalBytes() int64 {
+	return lists.Sum(p.Buckets, func(b model.BucketSize) int64 { return b.Bytes })
 }
 
 // Reduce divides the output of a map stage into tasks. First it makes ranges of neighbouring buckets of about

@@ -37,12 +37,19 @@ func SampleDistance(outputBytes int64, c *model.JobConf) int64 {
 }
 
 // sortedSliceBytes returns the size of a slice of a sorted partition. A large job needs no more slices than bands.
-func sortedSliceBytes(c *model.JobConf) int64 {
-	return max(SliceBytes(c.TargetFileBytes), min(c.SortedBytes/usualBands, largestBand))
+func sortedSliceBytes(c *model.JobConf) int64 { return sliceOfSorted(c.SortedBytes, c.TargetFileBytes) }
+
+func sliceOfSorted(all, target int64) int64 {
+	return max(SliceBytes(target), min(all/usualBands, largestBand))
 }
 
+// FillsSlices reports whether some bytes of a sorted job with all bytes are enough for several slices.
+func FillsSlices(bytes, all, target int64) bool { return bytes >= 2*sliceOfSorted(all, target) }
+
 // CutsByKeys reports whether a sorted partition is expected to fill several slices.
-func CutsByKeys(c *model.JobConf) bool { return c.SlicesAll && c.LargestBytes >= 2*sortedSliceBytes(c) }
+func CutsByKeys(c *model.JobConf) bool {
+	return c.SlicesAll && FillsSlices(c.LargestBytes, c.SortedBytes, c.TargetFileBytes)
+}
 
 // SlicedRows returns the most rows of a piece for a partition that has some of the rows of a sorted run. If they were
 // one piece, it would have keys of every slice, and all tasks of the partition would fetch it. The run has runRows,

@@ -22,8 +22,10 @@ type DryRun struct {
 	plan.Site
 	// ClusterThreads is the number of threads of the cluster that would run the job; 0 if this process would.
 	ClusterThreads int
-	Slots          int // 0 unless the user has chosen them
-	TempDirs       []string
+	// SlotMemory is the least memory of a slot of that cluster; 0 if it is not known.
+	SlotMemory int64
+	Slots      int // 0 unless the user has chosen them
+	TempDirs   []string
 	// AnyOutput shows a job that needs an empty directory as if it had one. Exact counts the rows of each partition.
 	AnyOutput, Exact bool
 }
@@ -32,11 +34,13 @@ func (d DryRun) prepare(ctx context.Context, s plan.Site, spec model.JobSpec,
 	c *compact.Selection) (*plan.Plan, error) {
 	if d.ClusterThreads > 0 {
 		s.Memory, s.Execution = 0, model.ExecutionStaged
+		s.Cluster = true
 	} else if d.Slots == 0 {
 		s.Machine = process.Machine(d.Threads, d.Memory)
 	}
 	return plan.Prepare(ctx, spec, plan.Request{Site: s, ID: "plan", UUID: uuid.Nil.String(),
-		Slots: max(d.Slots, 1), AnyOutput: d.AnyOutput, Compaction: c,
+		Slots: max(d.Slots, 1), SlotMemory: d.SlotMemory, ClusterThreads: d.ClusterThreads,
+		AnyOutput: d.AnyOutput, Compaction: c,
 		Search: func(fsys vfs.FS) (losers.Options, func() error) { return dryRunSearch(fsys, d.Memory, d.TempDirs...) }})
 }
 

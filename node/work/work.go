@@ -66,7 +66,7 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	r := plan.Request{Site: w.Site, ID: a.Job, UUID: a.UUID, Slots: slots, SlotMemory: memory,
 		Claimer: &claimer{Work: w, job: a}, Submitted: a.Submitted}
 	if r.Cluster {
-		r.Machine = a.Machine
+		r.Machine, r.ClusterThreads = a.Machine, a.Threads
 	}
 	r.Search = func(fsys vfs.FS) (losers.Options, func() error) { return w.searchOptions(ctx, fsys, &a.Spec) }
 	if w.Compaction != nil {

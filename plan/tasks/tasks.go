@@ -90,6 +90,9 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 	if conf.Partitioning, err = p.ForExecution(job, sc, execution); err != nil {
 		return conf, err
 	}
+	if p.OneShuffle && execution != model.ExecutionFused {
+		conf.Partitioning = layout.WithSpread(conf.Partitioning, conf.Spec.Buckets, p.Threads)
+	}
 	if err := errors.Join(m.readAs(&conf, reading), m.writeAs(&conf)); err != nil {
 		return conf, err
 	}

@@ -107,9 +107,11 @@ func (a *Assigner) bandPaths(numbers, ids []uint32) {
 		}
 		to, ok := a.bands.byPair[pair]
 		if !ok {
-			k := model.PartitionKey{Bucket: uint32(pair >> 32), Path: a.textOf(path)}
+			k := model.PartitionKey{Path: a.textOf(path)}
 			if numbers == nil {
 				k.Bucket = BucketOf(k.Path, a.buckets)
+			} else {
+				k.Bucket = a.ring.Bucket(numbers[i], k.Path)
 			}
 			id, piece := a.pieceOf(k)
 			to.id = id + 1

@@ -54,6 +54,7 @@ type Assigner struct {
 	kind    model.PartitionerKind
 	n       int
 	buckets int
+	ring    model.Ring
 	// rowGroups is model.Partitioning.RowGroups.
 	rowGroups bool
 
@@ -100,6 +101,9 @@ type pathEntry struct {
 // exist (it suggests the most similar name), or cannot be used for this partitioning.
 func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	a := &Assigner{kind: p.Kind, n: p.NumBuckets(), buckets: p.Buckets, rowGroups: p.RowGroups, limit: p.MaxValues}
+	if a.ring = p.Ring(); a.ring > 0 {
+		a.n = p.N
+	}
 	if a.limit <= 0 || a.limit > maxLimit {
 		a.limit = maxLimit
 	}
@@ -526,7 +530,8 @@ func (a *Assigner) finishPairs(numbers, ids []uint32) {
 			continue
 		}
 		if int(pair) == len(a.pairID) {
-			a.pairID = append(a.pairID, a.newKey(model.PartitionKey{Bucket: number, Path: a.path(path)}))
+			text := a.path(path)
+			a.pairID = append(a.pairID, a.newKey(model.PartitionKey{Bucket: a.ring.Bucket(number, text), Path: text}))
 		}
 		lastNumber = number
 		lastPath = path

@@ -363,6 +363,9 @@ func TestAssignerEqualsDumbTwin(t *testing.T) {
 			p.By = rapid.Permutation(columns).Draw(rt, "hash columns")[:rapid.IntRange(1, 3).Draw(rt, "hashed")]
 		}
 		p.MaxValues = rapid.IntRange(0, 6).Draw(rt, "max values")
+		if p.Numbered() && len(p.PartitionBy) > 0 {
+			p.Spread = rapid.SampledFrom([]int{0, 3, 1024}).Draw(rt, "spread")
+		}
 		a, err := New(p, sc)
 		if err != nil {
 			rt.Fatal(err)
@@ -411,6 +414,7 @@ func TestAssignerEqualsDumbTwin(t *testing.T) {
 			}
 			for row, id := range ids {
 				want := keyByDefinition(rt, p, sc, byName, src, row)
+				want.Bucket = p.Ring().Bucket(want.Bucket, want.Path)
 				if key := a.Key(id); key.Shared() {
 					sharing[want] = true
 					got := model.PartitionKey{Bucket: want.Bucket, Path: string(paths.Values.At(row))}

@@ -211,6 +211,19 @@ func (s *Sample) InOrder(least [][]byte) bool {
 	return mean >= nearly*float64(len(least)-1)/float64(2*len(least))
 }
 
+// CommonestKey returns the part of the rows that has the most frequent key. The sample must not be one for a curve.
+func (s *Sample) CommonestKey() float64 {
+	rows := s.sorted()
+	most := 0
+	var key []byte
+	// Every key with a thousandth of the rows is at one of these places.
+	for at := 0; at < len(rows); at += len(rows)/1024 + 1 {
+		key = s.keys.AppendKey(key[:0], rows[at])
+		most = max(most, s.keys.UpTo(rows, key)-s.keys.Below(rows, key))
+	}
+	return float64(most) / float64(max(len(rows), 1))
+}
+
 // sorted returns the rows of the sample in their order.
 func (s *Sample) sorted() []uint32 {
 	if s.order == nil {

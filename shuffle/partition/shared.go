@@ -33,7 +33,7 @@ type shared struct {
 	rows    int
 	vec     *vector.Vector    // of the batch; nil if no row is in a shared partition
 	entries map[uint64]uint32 // entry of vec's dictionary by path number and, with groups, partition number
-	buckets []uint32          // bucket or group by entry
+	buckets []uint32          // by entry: its group, its bucket, or that of number 0 if numbers share it
 }
 
 // Group limits the partitions of their own to own, also those without a path, and puts the rows of all other partitions
@@ -97,10 +97,13 @@ func (a *Assigner) entry(path uint32, number *uint32) uint32 {
 	if !ok {
 		text := a.textOf(path)
 		var bucket uint32
-		if number != nil {
-			bucket = *number
-		} else {
+		switch {
+		case number == nil:
 			bucket = BucketOf(text, max(a.buckets, 1))
+		case s.groups > 0:
+			bucket = a.ring.Bucket(*number, text)
+		default:
+			bucket = a.ring.Bucket(0, text)
 		}
 		if s.groups > 0 {
 			text = groupedText(model.PartitionKey{Bucket: bucket, Path: text})
@@ -117,13 +120,13 @@ func (a *Assigner) entry(path uint32, number *uint32) uint32 {
 }
 
 // share assigns a row to the shared partition of its bucket or group, and returns the id of that partition. number is
-// the bucket, if the path does not determine it.
+// the partition number, if the path does not determine it.
 func (a *Assigner) share(row int, path uint32, number *uint32) uint32 {
 	e := a.entry(path, number)
 	a.shared.vec.Values.Codes[row] = e
 	bucket := a.shared.buckets[e]
 	if number != nil && a.shared.groups == 0 {
-		bucket = *number
+		bucket = a.ring.After(bucket, *number)
 	}
 	return a.sharedID(bucket)
 }

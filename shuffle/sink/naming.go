@@ -21,6 +21,7 @@ type naming struct {
 	ending  string // end of the names, with the codec
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
+	ring     model.Ring
 	table    bool
 	plain    bool // see model.TableWriting.PlainNames
 	// own is set if the attempt writes its files in place.
@@ -62,7 +63,7 @@ func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
-		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt),
+		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt), ring: c.Partitioning.Ring(),
 	}
 }
 
@@ -87,7 +88,7 @@ func (n naming) manifest() string {
 func (n naming) final(key model.PartitionKey, count int) string {
 	number := n.attempt.Task.Index
 	if n.numbered {
-		number = int(key.Bucket)
+		number = int(n.ring.WithNumber(key).Bucket)
 	}
 	if n.pattern.FromData() {
 		return n.fromData(key.Path, number, count)

@@ -29,7 +29,7 @@ func (r *Reader) PartitionRows(ctx context.Context, j layout.Job, threads int) (
 	}
 	p = p.WithParts(0)
 	p.MaxValues, p.TwoLevels = 0, false
-	p.Band = 0
+	p.Band, p.Spread = 0, 0
 	files := r.Schema.Input.IndexByPath()
 	var mu sync.Mutex // guards rows
 	rows := map[model.PartitionKey]int64{}

@@ -257,8 +257,9 @@ func (b *builder) output(s *step, st model.Stage, divided bool) error {
 	if st.Program.Result, err = b.queries.Result.Schema.OfFirstKind(); err != nil {
 		return err
 	}
-	layout := b.queries.job.HasLayout() || len(st.Conf.Partitioning.Fields) > 0 // a table has its own partitions
-	if !divided || b.queries.job.NoShuffle {                                    // the tasks of the program write the files
+	hasLayout := b.queries.job.HasLayout() || len(st.Conf.Partitioning.Fields) > 0 // a table has its own partitions
+	if !divided || b.queries.job.NoShuffle {
+		// The tasks of the program write the files.
 		st.Program.AnyOrder = !s.division.Ordered
 		if b.queries.config.Memory > 0 && !b.queries.job.NoShuffle && !st.Conf.Partitioning.Joins() {
 			st.Conf.Execution = model.ExecutionFused
@@ -266,12 +267,13 @@ func (b *builder) output(s *step, st model.Stage, divided bool) error {
 		b.add(st)
 		return nil
 	}
-	if !layout {
+	if !hasLayout {
 		st.Conf.Partitioning = model.Partitioning{
 			Kind: model.PartitionRoundRobin, N: outputParts, RowGroups: true, Coalesce: true,
 			MinBytes: int64(min(model.DefaultMinPartitionSize, b.queries.job.TargetFileSize/4)),
 		}
 	}
+	st.Conf.Partitioning = layout.WithSpread(st.Conf.Partitioning, st.Conf.Spec.Buckets, b.queries.config.Threads)
 	from := b.add(st)
 	b.add(model.Stage{Name: s.Name + " (files)", Needs: []int{from}, Conf: st.Conf})
 	return nil

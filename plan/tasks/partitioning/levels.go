@@ -29,16 +29,18 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
 		return p, 0, err
 	}
 	s := layout.Sharing{Bytes: bytes, Columns: rows.Schema.Columns.NumColumns(), Values: int64(p.NumBuckets()),
-		Segments: segments(j, bytes, r.AttemptMemory), TargetFileBytes: j.Conf.TargetFileBytes}
-	if len(p.PartitionBy) == 0 && (s.Bands(fitting, r.Slots) == 0 || joinsMany(p, s)) {
+		Segments: segments(j, bytes, r.AttemptMemory), TargetFileBytes: j.Conf.TargetFileBytes, Threads: r.Threads}
+	if len(p.PartitionBy) == 0 && (s.Bands(fitting) == 0 || joinsMany(p, s)) {
 		return p, 0, nil // a sample could only show that a task has fewer partitions
 	}
 	v := newValueSampler(rows, p)
-	values, selected, err := v.valuesOfSegment(ctx, j.Splits, float64(v.in.Rows)/float64(s.Segments))
+	segment, err := v.valuesOfSegment(ctx, j.Splits, float64(v.in.Rows)/float64(s.Segments))
 	if err != nil {
 		return p, 0, err
 	}
-	s.Values, s.Bytes = values, int64(float64(bytes)*selected)
+	values = segment.values
+	s.Values, s.Bytes = values, int64(float64(bytes)*segment.selected)
+	s.AllValues, s.AllBytes = segment.allValues, bytes
 	if byValue && s.Buckets() > 0 {
 		p, err = v.withSharedValues(ctx, &j.Conf, s, bytes)
 		return p, values, err
@@ -46,7 +48,7 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
 	if len(p.PartitionBy) == 0 && int64(p.NumBuckets()) > fitting && p.Kind != model.PartitionRange {
 		s.Values = int64(p.NumBuckets()) // the memory must suffice, whatever the sample has missed
 	}
-	if n := s.Bands(fitting, r.Slots); r.OneShuffle && n > 0 && (byValue || n <= p.NumBuckets()) {
+	if n := s.Bands(fitting); r.OneShuffle && n > 0 && (byValue || p.Spread > 0 || n <= p.NumBuckets()) {
 		p, err = v.withBands(ctx, s, bytes, n)
 	}
 	switch {
@@ -102,7 +104,7 @@ func (v *valueSampler) withBands(ctx context.Context, s layout.Sharing, bytes in
 	n int) (model.Partitioning, error) {
 	p := layout.WithBands(v.rule, n)
 	if !v.isEven() && p.Parts == 0 && s.MayHaveLargeValues() {
-		sizes, err := v.valueSizes(ctx, bytes)
+		sizes, err := newValueSampler(v.rows, p).valueSizes(ctx, bytes) // bands can change the buckets
 		if err != nil {
 			return p, err
 		}
@@ -124,27 +126,29 @@ func SortedSizes(ctx context.Context, rows *sample.Reader, c *model.JobConf) (al
 		return all, 0, err
 	}
 	v := newValueSampler(rows, c.Partitioning)
+	var sizes map[string]int64
+	if len(v.rule.PartitionBy) == 0 && v.rule.Numbered() && v.rule.Kind != model.PartitionHash {
+		largest = all / int64(v.rule.N)
+	}
 	switch {
 	case v.rule.InPlace():
-		return all, v.largestDirectory(), nil
-	case len(v.rule.PartitionBy) == 0 && v.rule.Kind != model.PartitionHash:
-		return all, all / int64(v.rule.N), nil
+		sizes = v.directorySizes()
+	case largest == 0, len(v.rule.Bounds) > 0: // a frequent key makes its range as large as its hash partition
+		sizes, err = v.valueSizes(ctx, all)
 	}
-	sizes, err := v.valueSizes(ctx, all)
 	for _, size := range sizes {
 		largest = max(largest, size)
 	}
 	return all, largest, err
 }
 
-// largestDirectory returns the bytes of the input directory that has the most.
-func (v *valueSampler) largestDirectory() (largest int64) {
+// directorySizes returns the bytes of each input directory.
+func (v *valueSampler) directorySizes() map[string]int64 {
 	sizes := map[string]int64{}
 	for i := range v.in.Files {
 		f := &v.in.Files[i]
 		dir := path.Dir(f.RelPath)
 		sizes[dir] += lists.Sum(f.RowGroups, func(g layout.RowGroup) int64 { return g.Bytes })
-		largest = max(largest, sizes[dir])
 	}
-	return largest
+	return sizes
 }

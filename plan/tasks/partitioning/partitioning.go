@@ -33,8 +33,12 @@ type Result struct {
 	// OneShuffle states that the job is staged and has no queries. Only such a job can have bands, or reduce tasks that
 	// sort the parts of a range in memory.
 	OneShuffle bool
-	// Slots is the number of tasks that can run at a time.
-	Slots int
+	// Threads is the number of reduce tasks that can run at a time; 0 if it is not known.
+	Threads int
+	// Slices states that several tasks may write a partition.
+	Slices bool
+	// commonestKey is the part of the rows that has the most frequent key of Rule's ranges, if these have parts.
+	commonestKey float64
 	// Notes are lines for the user.
 	Notes model.Notes
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/shuffle/pages"
@@ -65,14 +66,26 @@ func (r *Result) ForExecution(job *compiled.Job, sc *schemas.Schema,
 	switch {
 	case p.Parts == 0:
 		return p, nil
-	case p.Kind == model.PartitionRange && execution != model.ExecutionFused && !r.OneShuffle:
-		return p.WithParts(0), nil
+	case p.Kind == model.PartitionRange && execution != model.ExecutionFused:
+		if hot, err := r.hasHotKey(job, sc); hot || err != nil || !r.OneShuffle {
+			return p.WithParts(0), err
+		}
 	}
 	parts, err := r.parts(job, sc, &p, r.RowGroupBytes(job, sc))
 	if p.Kind == model.PartitionShuffled { // its parts need no bounds, so there can also be more than before
 		p.Parts = parts
 	}
 	return p.WithParts(parts), err
+}
+
+// hasHotKey reports whether several tasks should share the rows of one key of the ranges. They are all in one part,
+// but if map tasks sort them, the further sort columns can divide them into slices.
+func (r *Result) hasHotKey(job *compiled.Job, sc *schemas.Schema) (bool, error) {
+	if !r.Slices || len(job.SortColumns()) <= len(r.Rule.By) || job.MaxRowsPerFile > 0 {
+		return false, nil
+	}
+	all, err := sc.OutBytes(job)
+	return layout.FillsSlices(int64(r.commonestKey*float64(all)), all, int64(job.TargetFileSize)), err
 }
 
 // RowGroupBytes returns the target size of the output's row groups.

@@ -36,6 +36,9 @@ func (d *decider) ranges(ctx context.Context, p model.Partitioning) (model.Parti
 			"there are fewer and larger ranges; choose fewer with -n, or a column without the common beginning",
 			strings.Join(p.By, ", "), p.N)
 	}
+	if p.Parts > 0 {
+		d.out.commonestKey = all.CommonestKey()
+	}
 	return p, nil
 }
 

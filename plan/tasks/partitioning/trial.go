@@ -61,10 +61,11 @@ func ShuffleBytes(ctx context.Context, rows *sample.Reader, j *layout.Job, memor
 		cuts = max(cuts, expanded/max(resources.Run.Of(memory), 1))
 	}
 	segmentRows := float64(in.Rows) / float64(cuts)
-	values, _, err := newValueSampler(rows, p).valuesOfSegment(ctx, j.Splits, segmentRows)
+	segment, err := newValueSampler(rows, p).valuesOfSegment(ctx, j.Splits, segmentRows)
 	if err != nil {
 		return 0, err
 	}
+	values := segment.values
 	pieces := max(values, 1)
 	if p.TwoLevels || p.Band > 0 {
 		pieces = min(pieces, int64(cmp.Or(p.NumBands(), p.Buckets)+len(p.Own)))

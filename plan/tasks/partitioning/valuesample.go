@@ -3,6 +3,8 @@ package partitioning
 import (
 	"cmp"
 	"context"
+	"maps"
+	"math"
 	"slices"
 
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -51,13 +53,24 @@ func newValueSampler(rows *sample.Reader, rule model.Partitioning) *valueSampler
 // isEven reports whether the rows of every split are spread evenly over all partitions, whatever their values are.
 func (v *valueSampler) isEven() bool { return len(v.rule.By)+len(v.rule.PartitionBy) == 0 }
 
-// valuesOfSegment estimates the mean number of values in a number of consecutive rows of a split, and the part of the
-// rows that the filter selects.
+// segment describes some consecutive rows of a split.
+type segment struct {
+	values    int64   // among the rows that the filter selects
+	allValues int64   // among all rows
+	selected  float64 // the part of the rows that the filter selects
+}
+
+// valuesOfSegment estimates the mean of the segments with a number of rows.
 func (v *valueSampler) valuesOfSegment(ctx context.Context, splits []model.Split,
-	rows float64) (values int64, selected float64, err error) {
+	rows float64) (s segment, err error) {
+	most := int64(math.MaxInt64)
+	if len(v.rule.PartitionBy) == 0 {
+		most = int64(v.rule.NumBuckets())
+	}
 	if v.isEven() {
-		selected = float64(cmp.Or(v.rule.Rows, v.in.Rows)) / float64(v.in.Rows)
-		return min(int64(v.rule.NumBuckets()), int64(rows*selected)+1), selected, nil
+		s.selected = float64(cmp.Or(v.rule.Rows, v.in.Rows)) / float64(v.in.Rows)
+		s.values, s.allValues = min(most, int64(rows*s.selected)+1), min(most, int64(rows)+1)
+		return s, nil
 	}
 	files := v.in.IndexByPath()
 	splits = sample.Spread(splits, countedSplits)
@@ -67,32 +80,54 @@ func (v *valueSampler) valuesOfSegment(ctx context.Context, splits []model.Split
 		groups := sample.Spread(all, int(n))
 		counts, err := v.countValues(ctx, groups, countedRows/int64(max(len(groups), 1)))
 		if err != nil {
-			return 0, 0, err
+			return s, err
 		}
-		sum := map[string]int64{}
+		sum, unfiltered := map[string]int64{}, map[string]int64{}
 		var read, taken int64
 		for _, c := range counts {
 			read += c.read
 			for path, n := range c.rows {
-				sum[path] += n
-				taken += n
+				unfiltered[path] += n.all
+				if n.selected > 0 {
+					sum[path] += n.selected
+					taken += n.selected
+				}
 			}
 		}
 		share := float64(taken) / float64(max(read, 1))
-		values += layout.ExpectedValues(sum, rows*share)
-		selected += share
+		s.values += layout.ExpectedValues(sum, rows*share)
+		s.allValues += layout.ExpectedValues(unfiltered, rows)
+		s.selected += share
 	}
-	n := max(len(splits), 1)
-	values /= int64(n)
-	if len(v.rule.PartitionBy) == 0 {
-		values = min(values, int64(v.rule.NumBuckets()))
-	}
-	return values, selected / float64(n), nil
+	n := int64(max(len(splits), 1))
+	return segment{values: min(s.values/n, most), allValues: min(s.allValues/n, most),
+		selected: s.selected / float64(n)}, nil
 }
 
-// valueSizes estimates the bytes of the values that are not rare, of a total size. It reads the row groups at equal
-// distances among all rows.
+// valueSizes estimates the bytes of the values that are not rare, of a total size.
 func (v *valueSampler) valueSizes(ctx context.Context, bytes int64) (map[string]int64, error) {
+	w, err := v.weigh(ctx, bytes)
+	return w.sizes, err
+}
+
+// weighing is the result of a sample from the whole input.
+type weighing struct {
+	sizes    map[string]int64 // of the values that are not rare
+	groups   map[string]int   // the number of row groups in which each of them is not rare
+	complete bool             // the sample has rows of every row group
+	selected float64          // the part of the rows that the filter selects
+}
+
+// measured returns the sizes without those of values that only one of the sampled row groups has. In an ordered input,
+// such a value also stands for the values of the row groups that were left out.
+func (w weighing) measured() map[string]int64 {
+	sizes := maps.Clone(w.sizes)
+	maps.DeleteFunc(sizes, func(path string, _ int64) bool { return !w.complete && w.groups[path] < 2 })
+	return sizes
+}
+
+// weigh reads the row groups at equal distances among all rows, which have a total size.
+func (v *valueSampler) weigh(ctx context.Context, bytes int64) (weighing, error) {
 	marks := int64(weighedGroups)
 	if v.in.Records != nil {
 		marks = weighedRanges
@@ -100,9 +135,11 @@ func (v *valueSampler) valueSizes(ctx context.Context, bytes int64) (map[string]
 	var groups []sample.RowGroup
 	var weights []int64 // marks in each row group
 	rows, passed := int64(0), int64(0)
+	numGroups := 0
 	for f := range v.in.Files {
 		for rg, g := range v.in.Files[f].RowGroups {
 			rows += g.Rows
+			numGroups++
 			if n := min((rows*marks+v.in.Rows/2)/v.in.Rows, marks) - passed; n > 0 {
 				groups, weights = append(groups, sample.RowGroup{File: f, Index: rg}), append(weights, n)
 				passed += n
@@ -113,22 +150,24 @@ func (v *valueSampler) valueSizes(ctx context.Context, bytes int64) (map[string]
 	if v.in.Records != nil {
 		rowsOfGroup = footers.BatchRows
 	}
-	sizes := map[string]int64{}
+	w := weighing{sizes: map[string]int64{}, groups: map[string]int{}, complete: len(groups) == numGroups}
 	for from := 0; from < len(groups); from += countedGroups { // the counts of all would take too much memory
 		counts, err := v.countValues(ctx, groups[from:min(from+countedGroups, len(groups))], rowsOfGroup)
 		if err != nil {
-			return nil, err
+			return weighing{}, err
 		}
 		for i, c := range counts {
-			perRow := float64(bytes) * float64(weights[from+i]) / float64(marks) / float64(max(c.read, 1))
+			perRow := float64(weights[from+i]) / float64(marks) / float64(max(c.read, 1))
+			w.selected += float64(c.selected) * perRow
 			for path, n := range c.rows {
-				if n*rareValue >= c.read {
-					sizes[path] += int64(float64(n) * perRow)
+				if n.selected*rareValue >= c.read {
+					w.sizes[path] += int64(float64(n.selected) * perRow * float64(bytes))
+					w.groups[path]++
 				}
 			}
 		}
 	}
-	return sizes, nil
+	return w, nil
 }
 
 // groupsOf returns the row groups or ranges of a split. files has the index of each path.
@@ -150,9 +189,13 @@ func (v *valueSampler) groupsOf(split model.Split, files map[string]int) (refs [
 
 // valueCounts are the rows of each path among the first rows of a row group.
 type valueCounts struct {
-	rows map[string]int64
-	read int64 // also those that the filter excludes
+	rows map[string]valueRows
+	// read also counts the rows that the filter excludes. Both count the rows of values beyond countedValues.
+	read, selected int64
 }
+
+// valueRows are the rows of a value before and after the filter.
+type valueRows struct{ all, selected int64 }
 
 // countValues counts the values in about the first rows of each row group. A row group that cannot be read counts as
 // far as it was read: the job itself reports or skips it.
@@ -168,18 +211,22 @@ func (v *valueSampler) countValues(ctx context.Context, groups []sample.RowGroup
 			return err
 		}
 		c := &counts[i]
-		c.rows = map[string]int64{}
+		c.rows = map[string]valueRows{}
 		var ids []uint32
-		var byID []int64
+		var byID []valueRows
 		_ = reader.EachBatch(ctx, groups[i], assign.Leaves(), func(_ int, b *sample.Batch) error {
 			ids = slices.Grow(ids[:0], b.Rows)[:b.Rows]
 			if err := assign.Assign(partition.Source{}, b.Vectors, b.Rows, ids); err != nil {
 				return err
 			}
-			byID = append(byID, make([]int64, assign.NumKeys()-len(byID))...)
-			for _, row := range b.Selected {
-				byID[ids[row]]++
+			byID = append(byID, make([]valueRows, assign.NumKeys()-len(byID))...)
+			for _, id := range ids {
+				byID[id].all++
 			}
+			for _, row := range b.Selected {
+				byID[ids[row]].selected++
+			}
+			c.selected += int64(len(b.Selected))
 			c.read += int64(b.Rows)
 			if c.read >= rows {
 				return sample.ErrEnough
@@ -187,7 +234,7 @@ func (v *valueSampler) countValues(ctx context.Context, groups []sample.RowGroup
 			return nil
 		})
 		for id, n := range byID {
-			if key := assign.Key(uint32(id)); n > 0 && !key.Shared() {
+			if key := assign.Key(uint32(id)); n.all > 0 && !key.Shared() {
 				c.rows[p.OwnText(key)] = n
 			}
 		}

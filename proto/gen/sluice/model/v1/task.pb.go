@@ -505,7 +505,10 @@ type Partitioning struct {
 	// The directories that a compaction clusters by the columns in by.
 	Curves []*Curve `protobuf:"bytes,622,rep,name=curves" json:"curves,omitempty"`
 	// Number of neighbouring buckets whose partitions share pages, except those in own; 0 means that none do.
-	Band          int64 `protobuf:"varint,623,opt,name=band" json:"band,omitempty"`
+	Band int64 `protobuf:"varint,623,opt,name=band" json:"band,omitempty"`
+	// Least number of buckets over which the numbered partitions of all directories are spread; 0 means that the bucket
+	// is the number.
+	Spread        int64 `protobuf:"varint,153,opt,name=spread" json:"spread,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -725,6 +728,13 @@ func (x *Partitioning) GetCurves() []*Curve {
 func (x *Partitioning) GetBand() int64 {
 	if x != nil {
 		return x.Band
+	}
+	return 0
+}
+
+func (x *Partitioning) GetSpread() int64 {
+	if x != nil {
+		return x.Spread
 	}
 	return 0
 }
@@ -3235,7 +3245,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xc6\x06\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xdf\x06\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3268,7 +3278,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06merges\x18\xec\x04 \x01(\bR\x06merges\x128\n" +
 	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\x12/\n" +
 	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\x12\x13\n" +
-	"\x04band\x18\xef\x04 \x01(\x03R\x04band\"_\n" +
+	"\x04band\x18\xef\x04 \x01(\x03R\x04band\x12\x17\n" +
+	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\"_\n" +
 	"\x05Curve\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12*\n" +
 	"\x04grid\x18\x02 \x03(\v2\x16.sluice.model.v1.StepsR\x04grid\x12\x16\n" +
