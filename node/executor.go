@@ -157,7 +157,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	srv := transport.NewServer(options)
 	health := transport.RegisterHealth(srv)
 	buffers := process.LimitedBuffers(o.Threads, budget)
-	set := process.OpenStores(budget)
+	set := process.OpenTaskStores(budget, o.Threads)
 	set.CountThrottled(metrics.Throttled())
 	metrics.Resources(space, budget)
 	indexes := process.NewIndexes(space, budget)
@@ -167,7 +167,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	attempts := process.Attempts{
 		Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
 		Indexes: indexes, Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,
-		DuckDB: db, Commands: o.AllowExec, Fetches: fetches, Log: o.Logger,
+		DuckDB: db, Commands: o.AllowExec, Fetches: fetches, Log: o.Logger, Parts: process.NewPartBuffers(budget),
 	}
 	ex, err := executor.New(executor.Config{
 		ID: id, Scratch: space, HostID: hostID, Node: o.Node, Addr: addr,

@@ -27,6 +27,7 @@ type Bucket struct {
 	transfers    *govern.Governor
 	advances     atomic.Int64 // grows while transfers advance
 	inFlight     *semaphore.Weighted
+	partTurns    chan struct{} // see newPartTurns
 	ahead        Memory
 	counts       counters
 	caveat       string                    // see SetCaveat
@@ -59,6 +60,7 @@ func New(scheme, name string, backend Backend, cfg Config, memory Memory) (*Buck
 		scheme: scheme, name: name, backend: backend, cfg: cfg, ahead: memory,
 		governors: &governors{cfg: cfg, prefixes: map[string]*govern.Governor{}},
 		transfers: govern.New(cfg.transfers()),
+		partTurns: newPartTurns(cfg.UploadParallel),
 		inFlight:  semaphore.NewWeighted(int64(cfg.MaxInFlight)),
 	}
 	b.writing, _ = backend.(WritableBackend)

@@ -2,150 +2,156 @@ package storage
 
 import (
 	"context"
-	"errors"
-	"io"
 	"sync"
 )
 
-// Buffers provides the memory for the parts of staged uploads, in pieces of a fixed size, so that a file of 20 kB does
-// not need the memory of a whole part. Get blocks until a piece is available. It may be called concurrently.
-//
-// A part is sent when it is full, and its pieces are returned after it was sent.
-type Buffers interface {
-	Get(ctx context.Context) ([]byte, error)
-	// Sending announces that this number of pieces will be returned without another call of Get.
-	Sending(pieces int)
-	Put(piece []byte)
-}
-
-// pieceBytes is the size of the pieces of NewBuffers.
+// pieceBytes is the size of the pieces of memory that parts consist of, so that a file of 20 kB does not need the
+// memory of a whole part.
 const pieceBytes = 256 << 10
 
-// UploadBytes returns the most memory that the upload of a file takes from NewBuffers.
-func UploadBytes(fileBytes int64) int64 { return (fileBytes/pieceBytes + 1) * pieceBytes }
-
-// NewBuffers returns Buffers of up to the given number of bytes. If they are used up, Get blocks while parts are being
-// sent. If no part is being sent, all memory belongs to parts that are not full, and blocking could last forever: Get
-// then exceeds the limit. This happens only if more uploads are open than the limit has parts for.
-func NewBuffers(bytes int64) Buffers {
-	return &buffers{limit: int(max(1, bytes/pieceBytes)), back: make(chan struct{})}
-}
-
-type buffers struct {
-	limit int
+// Buffers is the memory for the parts of uploads. It may be used concurrently.
+//
+// If it is used up, a writer waits for the parts that are being sent. That does not help while most of the memory is in
+// parts that are not full: many files can be open, and each gets further bytes only with its next row group. Those
+// parts then move to StageOptions.Scratch. If none can move and none is being sent, a writer would wait forever, and
+// exceeds the limit instead.
+type Buffers struct {
+	limit int       // pieces
 	free  sync.Pool // of *[]byte
 
-	mu      sync.Mutex    // guards the following fields
-	out     int           // pieces in use
-	sending int           // pieces in use that are being sent
-	back    chan struct{} // closed and replaced when a piece is returned
+	mu  sync.Mutex // guards the following fields; locked after that of a part, and not held during I/O
+	out int        // pieces in use
+	// leaving counts the pieces that are being sent, and sentTo those for each bucket.
+	leaving int
+	sentTo  map[*Bucket]int
+	moving  int // parts that are being written to scratch
+	// movable has the parts that are not full and can move, with the value of turn at which each last got a piece.
+	movable map[*part]uint64
+	turn    uint64
+	back    chan struct{} // closed and replaced when pieces are returned
 }
 
-func (b *buffers) Get(ctx context.Context) ([]byte, error) {
-	for {
-		b.mu.Lock()
-		if b.out < b.limit || b.sending == 0 {
-			b.out++
+// NewBuffers returns Buffers of the given number of bytes.
+func NewBuffers(bytes int64) *Buffers {
+	return &Buffers{limit: int(max(1, bytes/pieceBytes)), sentTo: map[*Bucket]int{}, movable: map[*part]uint64{},
+		back: make(chan struct{})}
+}
+
+// InUse returns the bytes that parts have in memory.
+func (b *Buffers) InUse() int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return int64(b.out) * pieceBytes
+}
+
+// PartBytes returns the part size for a file that is expected to have a size, and whose target size is another one.
+// Parts grow with files above 256 MiB, because stores charge for each request. They stay small enough that a file has
+// 32 of them, and that as many fit into memory: a connection carries less than 100 MB/s.
+func (b *Buffers) PartBytes(expected, target int64) int64 {
+	const (
+		parts   = 32
+		largest = 64 << 20 // a failed part is sent again as a whole
+		unit    = 1 << 20
+	)
+	wanted := (min(expected/parts, largest) + unit - 1) / unit * unit
+	affordable := int64(b.limit) * pieceBytes / parts / unit * unit
+	return max(min(wanted, affordable), PartBytes(max(expected, target)))
+}
+
+// get returns a piece for a part of a file in a bucket. The error is that of ctx. A writer never waits only for other
+// buckets, which may be slow or not answer at all.
+func (b *Buffers) get(ctx context.Context, to *Bucket) ([]byte, error) {
+	b.mu.Lock()
+	for b.out >= b.limit {
+		mayWait := b.sentTo[to] > 0 || b.moving > 0
+		if waitingHelps := mayWait && 2*b.leaving >= b.limit; !waitingHelps && len(b.movable) > 0 {
+			t := b.takeIdlest()
 			b.mu.Unlock()
+			t.moveToScratch()
+			b.mu.Lock()
+			continue
+		}
+		if !mayWait {
 			break
 		}
 		back := b.back
 		b.mu.Unlock()
-		select {
-		case <-back:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		if err := to.awaitTransfers(ctx, back); err != nil {
+			return nil, err
+		}
+		b.mu.Lock()
+	}
+	b.out++
+	b.mu.Unlock()
+	if p, ok := b.free.Get().(*[]byte); ok {
+		return (*p)[:0], nil
+	}
+	return make([]byte, 0, pieceBytes), nil
+}
+
+// takeIdlest returns the movable part that has not grown for the longest time. The caller holds mu, and must call
+// moveToScratch.
+func (b *Buffers) takeIdlest() (idlest *part) {
+	for t, turn := range b.movable {
+		if idlest == nil || turn < b.movable[idlest] {
+			idlest = t
 		}
 	}
-	if p, ok := b.free.Get().(*[]byte); ok {
-		return *p, nil
-	}
-	return make([]byte, pieceBytes), nil
+	delete(b.movable, idlest)
+	b.moving++
+	return idlest
 }
 
-func (b *buffers) Sending(pieces int) {
+// change runs a change of the counts, and wakes the writers that wait.
+func (b *Buffers) change(do func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.sending += pieces
-}
-
-func (b *buffers) Put(piece []byte) {
-	b.free.Put(&piece)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.out--
-	b.sending--
+	do()
 	close(b.back)
 	b.back = make(chan struct{})
 }
 
-// part is the content of one part, as a list of pieces. All but the last are full.
-type part struct {
-	pieces [][]byte
-	fills  []int
-	size   int64
-	crc    uint32
+// grown records that a part which can move has got a piece.
+func (b *Buffers) grown(t *part) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.turn++
+	b.movable[t] = b.turn
 }
 
-// add copies as much of p as the last piece has room for, and returns that number of bytes.
-func (t *part) add(p []byte) int {
-	last := len(t.pieces) - 1
-	if last < 0 {
-		return 0
-	}
-	n := copy(t.pieces[last][t.fills[last]:], p)
-	t.fills[last] += n
-	t.size += int64(n)
-	return n
+// sending records that the pieces of a part will be returned without another call of get.
+func (b *Buffers) sending(t *part, pieces int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.movable, t)
+	b.leaving += pieces
+	b.sentTo[t.bucket] += pieces
 }
 
-// reader reads a part from its beginning. Every try of a request has its own reader.
-type reader struct {
-	part *part
-	off  int64
-}
-
-func (r *reader) Read(p []byte) (int, error) {
-	off := r.off
-	for i, piece := range r.part.pieces {
-		fill := int64(r.part.fills[i])
-		if off < fill {
-			n := copy(p, piece[off:fill])
-			r.off += int64(n)
-			return n, nil
+// sent takes back the pieces that sending has announced.
+func (b *Buffers) sent(to *Bucket, pieces [][]byte) {
+	b.recycle(pieces)
+	b.change(func() {
+		b.out -= len(pieces)
+		b.leaving -= len(pieces)
+		if b.sentTo[to] -= len(pieces); b.sentTo[to] == 0 {
+			delete(b.sentTo, to)
 		}
-		off -= fill
-	}
-	return 0, io.EOF
+	})
 }
 
-// WriteTo writes the remaining bytes without an intermediate copy.
-func (r *reader) WriteTo(w io.Writer) (int64, error) {
-	start, off := r.off, r.off
-	for i, piece := range r.part.pieces {
-		fill := int64(r.part.fills[i])
-		if off < fill {
-			n, err := w.Write(piece[off:fill])
-			r.off += int64(n)
-			if err != nil {
-				return r.off - start, err
-			}
-		}
-		off = max(0, off-fill)
-	}
-	return r.off - start, nil
+// moved takes back the pieces that a part of takeIdlest has written to scratch, which may be none.
+func (b *Buffers) moved(t *part, pieces [][]byte) {
+	b.recycle(pieces)
+	b.change(func() {
+		delete(b.movable, t) // it may have grown since it was taken
+		b.out -= len(pieces)
+		b.moving--
+	})
 }
 
-func (r *reader) Seek(offset int64, whence int) (int64, error) {
-	switch whence {
-	case io.SeekCurrent:
-		offset += r.off
-	case io.SeekEnd:
-		offset += r.part.size
+func (b *Buffers) recycle(pieces [][]byte) {
+	for _, piece := range pieces {
+		b.free.Put(&piece)
 	}
-	if offset < 0 {
-		return 0, errors.New("seeking before the beginning of a part")
-	}
-	r.off = offset
-	return offset, nil
 }

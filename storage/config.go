@@ -62,7 +62,8 @@ type Config struct {
 	// file.
 	AheadBytes, FileAheadBytes int64
 
-	// UploadParallel is how many parts of one staged upload are sent concurrently. If it is 1, Write sends them itself.
+	// UploadParallel is how many large parts of all uploads are sent concurrently. It is below StartInFlight, so that the
+	// renewal of a claim does not wait behind parts on a slow line. If it is 1, Write sends them itself.
 	UploadParallel int
 	// MaxControlBytes limits the size of objects that are read into memory as a whole, such as claims and records.
 	MaxControlBytes int64
@@ -77,7 +78,7 @@ func Default() Config {
 		ListParallel: 16, MaxListed: 20_000_000,
 		WholeBytes: 1 << 20, GapBytes: 256 << 10, RangeBytes: 8 << 20, RangeParallel: 4,
 		AheadBytes: 64 << 20, FileAheadBytes: 32 << 20,
-		UploadParallel: 4, MaxControlBytes: 64 << 20,
+		UploadParallel: 96, MaxControlBytes: 64 << 20,
 	}
 }
 
@@ -125,6 +126,16 @@ func (c Config) WithConnections(n int) Config {
 	c.Connections = connections.NewPool(n)
 	c.MaxInFlight = min(c.MaxInFlight, n*3/4)
 	c.StartInFlight = min(c.StartInFlight, c.MaxInFlight)
+	c.UploadParallel = min(c.UploadParallel, max(c.StartInFlight*3/4, 2))
+	return c
+}
+
+// ForThreads returns the configuration for a process with some threads. The network of a machine grows with its cores,
+// but a connection does not get faster.
+func (c Config) ForThreads(threads int) Config {
+	c.MaxInFlight = max(c.MaxInFlight, 8*threads)
+	c.StartInFlight = max(c.StartInFlight, 4*threads)
+	c.UploadParallel = max(c.UploadParallel, 3*threads)
 	return c
 }
 

@@ -65,9 +65,11 @@ func LiftTimeLimit(ctx context.Context) {
 	}
 }
 
-func (w *watch) period() time.Duration {
-	return max(w.b.cfg.RequestTime/looksPerRequestTime, time.Millisecond)
+func (c Config) lookPeriod() time.Duration {
+	return max(c.RequestTime/looksPerRequestTime, time.Millisecond)
 }
+
+func (w *watch) period() time.Duration { return w.b.cfg.lookPeriod() }
 
 func (w *watch) start() {
 	w.mu.Lock()

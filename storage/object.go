@@ -42,8 +42,8 @@ const (
 	minPartBytes = 5 << 20 // for all parts except the last
 )
 
-// PartBytes returns the part size for files of about target bytes. All parts except the last have this size. A file of
-// 1.25 times the target has at most 9,000 parts; stores allow 10,000.
+// PartBytes returns the least part size for files of about target bytes. All parts except the last have one size. A file
+// of 1.25 times the target has at most 9,000 parts; stores allow 10,000.
 func PartBytes(target int64) int64 {
 	const (
 		smallest = 8 << 20

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/sluice-engine/sluice/model"
@@ -37,18 +38,26 @@ func (u *Upload) Place(ctx context.Context) (Staged, error) {
 }
 
 // putWhole writes a file of one part with one request.
-func (u *Upload) putWhole(ctx context.Context, keeper PartKeeper) (Staged, error) {
+func (u *Upload) putWhole(ctx context.Context, keeper PartKeeper) (_ Staged, err error) {
 	only := u.open
 	u.open, u.sealed = nil, true
-	u.opt.Buffers.Sending(len(only.pieces))
-	defer u.release(only)
+	only.end()
+	defer func() { err = cmp.Or(err, only.release()) }()
 	defer u.cancel(nil)
 	if err := u.group.Wait(); err != nil {
 		return Staged{}, failure(err)
 	}
+	if err := only.check(); err != nil {
+		return Staged{}, err
+	}
+	done, err := u.b.beginPart(ctx, only.size)
+	if err != nil {
+		return Staged{}, err
+	}
+	defer done()
 	s := &u.staged
-	err := u.b.do(ctx, OpPut, s.Key, only.size, func(ctx context.Context) error {
-		p, err := keeper.PutWhole(ctx, s.Key, s.UploadID, &reader{part: only}, only.size, only.crc)
+	err = u.b.do(ctx, OpPut, s.Key, only.size, func(ctx context.Context) error {
+		p, err := keeper.PutWhole(ctx, s.Key, s.UploadID, only.reader(), only.size, only.crc)
 		s.Parts = []Part{p}
 		return err
 	})

@@ -18,10 +18,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // StageOptions has the options for staging one file.
 type StageOptions struct {
-	// PartBytes is the size of all parts except the last: PartBytes(target). The minimum is 5 MiB.
+	// PartBytes is the size of all parts except the last; see Buffers.PartBytes. The minimum is 5 MiB.
 	PartBytes int64
 	// Buffers provides the memory for parts.
-	Buffers Buffers
+	Buffers *Buffers
+	// Scratch, if set, takes the bytes of a part that is not full when Buffers are used up.
+	Scratch Scratch
 	// Token distinguishes the object of this upload from all others. It must never be reused. If it is "", a random token
 	// is used. Simulations set it to be reproducible.
 	Token string
@@ -67,7 +69,6 @@ func (b *Bucket) Stage(ctx context.Context, key string, opt StageOptions) (*Uplo
 		staged: Staged{Key: key, Token: cmp.Or(opt.Token, rand.Text()), PartBytes: opt.PartBytes}}
 	u.whole, u.cancel = context.WithCancelCause(ctx)
 	u.group, u.ctx = parallel.WithContext(u.whole)
-	u.group.SetLimit(b.cfg.UploadParallel + 1) // plus the goroutine that creates the upload
 	u.group.Go(u.create)
 	return u, nil
 }
@@ -93,17 +94,17 @@ func (u *Upload) Write(p []byte) (n int, err error) {
 	}
 	for n < len(p) {
 		if u.open == nil {
-			u.open = &part{}
+			u.open = u.newPart()
 		}
-		room := min(int64(len(p)-n), u.opt.PartBytes-u.open.size)
-		m := u.open.add(p[n : n+int(room)])
+		rest := p[n : n+int(min(int64(len(p)-n), u.opt.PartBytes-u.open.size))]
+		m := u.open.add(nil, rest)
 		if m == 0 {
-			if err := u.grow(); err != nil {
-				return n, err
+			piece, err := u.opt.Buffers.get(u.ctx, u.b)
+			if err != nil {
+				return n, u.broken()
 			}
-			continue
+			m = u.open.add(piece, rest)
 		}
-		u.open.crc = crc32.Update(u.open.crc, castagnoli, p[n:n+m])
 		n += m
 		u.staged.Bytes += int64(m)
 		if u.open.size == u.opt.PartBytes {
@@ -115,19 +116,8 @@ func (u *Upload) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
-// grow appends a piece to the open part.
-func (u *Upload) grow() error {
-	piece, err := u.opt.Buffers.Get(u.ctx)
-	if err != nil && u.ctx.Err() != nil {
-		return u.broken()
-	}
-	if err != nil {
-		return model.AsFailure(fmt.Errorf("%s: allocating memory for a part: %w", u.b.URL(u.staged.Key), err),
-			model.ReasonOutOfMemory)
-	}
-	u.open.pieces = append(u.open.pieces, piece)
-	u.open.fills = append(u.open.fills, 0)
-	return nil
+func (u *Upload) newPart() *part {
+	return &part{bucket: u.b, buffers: u.opt.Buffers, scratch: u.opt.Scratch}
 }
 
 // broken returns the reason why the upload's context ended.
@@ -142,24 +132,24 @@ func (u *Upload) broken() error {
 func (u *Upload) send() error {
 	t := u.open
 	u.open = nil
-	u.opt.Buffers.Sending(len(t.pieces))
+	t.end()
 	u.mu.Lock()
 	number := len(u.parts) + 1
 	u.parts = append(u.parts, Part{CRC: t.crc})
 	u.mu.Unlock()
 	if number > maxParts {
-		u.release(t)
-		return failure(&Error{Op: OpUploadPart, Where: u.b.URL(u.staged.Key), Kind: TooLarge, Tries: 1,
+		return errors.Join(failure(&Error{Op: OpUploadPart, Where: u.b.URL(u.staged.Key), Kind: TooLarge, Tries: 1,
 			Err:    fmt.Errorf("the file needs more than %d parts of %d bytes", maxParts, u.opt.PartBytes),
-			Advice: "set a smaller --target-file-size"})
+			Advice: "set a smaller --target-file-size"}), t.release())
 	}
-	send := func() error {
-		defer u.release(t)
+	done, err := u.b.beginPart(u.ctx, t.size)
+	if err != nil {
+		return errors.Join(u.broken(), t.release())
+	}
+	send := func() (err error) {
+		defer done()
+		defer func() { err = cmp.Or(err, t.release()) }()
 		return u.sendPart(number, t)
-	}
-	if u.ctx.Err() != nil {
-		u.release(t)
-		return u.broken()
 	}
 	if u.b.cfg.UploadParallel > 1 {
 		u.group.Go(send)
@@ -172,12 +162,6 @@ func (u *Upload) send() error {
 	return nil
 }
 
-func (u *Upload) release(t *part) {
-	for _, piece := range t.pieces {
-		u.opt.Buffers.Put(piece)
-	}
-}
-
 func (u *Upload) sendPart(number int, t *part) error {
 	select {
 	case <-u.created:
@@ -187,9 +171,12 @@ func (u *Upload) sendPart(number int, t *part) error {
 	if u.failed != nil {
 		return u.failed
 	}
+	if err := t.check(); err != nil {
+		return err
+	}
 	var etag string
 	err := u.b.do(u.ctx, OpUploadPart, u.staged.Key, t.size, func(ctx context.Context) (err error) {
-		etag, err = u.w.UploadPart(ctx, u.staged.Key, u.staged.UploadID, number, &reader{part: t}, t.size, t.crc)
+		etag, err = u.w.UploadPart(ctx, u.staged.Key, u.staged.UploadID, number, t.reader(), t.size, t.crc)
 		return err
 	})
 	if err != nil {
@@ -210,7 +197,7 @@ func (u *Upload) Seal() (Staged, error) {
 	}
 	if u.open != nil || len(u.parts) == 0 {
 		if u.open == nil {
-			u.open = &part{} // an empty file has one empty part
+			u.open = u.newPart() // an empty file has one empty part
 		}
 		if err := u.send(); err != nil {
 			return Staged{}, err
@@ -262,17 +249,18 @@ func (u *Upload) join() error {
 // because those of another attempt would be removed with them.
 func (u *Upload) Discard(ctx context.Context) error {
 	u.sealed = true
+	var err error
 	if u.open != nil {
-		u.opt.Buffers.Sending(len(u.open.pieces))
-		u.release(u.open)
+		u.open.end()
+		err = u.open.release()
 		u.open = nil
 	}
 	u.cancel(errDiscarded)
 	_ = u.group.Wait() // Write or Seal reported its error already, or it has no effect any more
 	if u.staged.UploadID == "" || u.b.traits.SharesParts {
-		return nil
+		return err
 	}
-	return u.b.AbortUpload(ctx, u.staged.Key, u.staged.UploadID)
+	return errors.Join(err, u.b.AbortUpload(ctx, u.staged.Key, u.staged.UploadID))
 }
 
 var errDiscarded = errors.New("the upload was discarded")

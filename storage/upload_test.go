@@ -8,7 +8,6 @@ import (
 	"io"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -18,27 +17,6 @@ import (
 )
 
 const partBytes = 5 << 20
-
-// counting are buffers that remember what they gave.
-type counting struct {
-	storage.Buffers
-	now, most atomic.Int64
-}
-
-func (c *counting) Get(ctx context.Context) ([]byte, error) {
-	p, err := c.Buffers.Get(ctx)
-	if err == nil {
-		now := c.now.Add(int64(len(p)))
-		for most := c.most.Load(); now > most && !c.most.CompareAndSwap(most, now); most = c.most.Load() {
-		}
-	}
-	return p, err
-}
-
-func (c *counting) Put(p []byte) {
-	c.now.Add(-int64(len(p)))
-	c.Buffers.Put(p)
-}
 
 func TestPartBytes(t *testing.T) {
 	for _, c := range []struct{ target, want int64 }{
@@ -58,7 +36,7 @@ func TestManyWritersShareFewBuffers(t *testing.T) {
 	const writers = 6
 	store := &memstore.Store{}
 	b := bucket(t, store, nil)
-	buffers := &counting{Buffers: storage.NewBuffers(writers * partBytes)}
+	buffers := storage.NewBuffers(writers * partBytes)
 	var wg sync.WaitGroup
 	for w := range writers {
 		wg.Go(func() {
@@ -72,6 +50,9 @@ func TestManyWritersShareFewBuffers(t *testing.T) {
 			for at := 0; at < len(content); at += 1 << 20 {
 				if _, err := up.Write(content[at:min(at+1<<20, len(content))]); err != nil {
 					t.Error(err)
+				}
+				if used := buffers.InUse(); used > writers*partBytes {
+					t.Errorf("%d bytes of buffers are in use", used)
 				}
 			}
 			staged, err := up.Seal()
@@ -88,8 +69,8 @@ func TestManyWritersShareFewBuffers(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if buffers.now.Load() != 0 || buffers.most.Load() > writers*partBytes {
-		t.Errorf("%d bytes of buffers are out, %d at most", buffers.now.Load(), buffers.most.Load())
+	if buffers.InUse() != 0 {
+		t.Errorf("%d bytes of buffers are out", buffers.InUse())
 	}
 	if written := b.Counts().BytesWritten; written != writers*12<<20 {
 		t.Errorf("%d bytes written", written)
@@ -98,7 +79,7 @@ func TestManyWritersShareFewBuffers(t *testing.T) {
 
 func TestSmallFilesTakeLittleMemory(t *testing.T) {
 	b := bucket(t, &memstore.Store{}, nil)
-	buffers := &counting{Buffers: storage.NewBuffers(8 << 20)}
+	buffers := storage.NewBuffers(8 << 20)
 	var open []*storage.Upload
 	for _, key := range numbered("out/%d", 32) { // 32 parts would be 160 MiB
 		up, err := b.Stage(t.Context(), key, storage.StageOptions{PartBytes: partBytes, Buffers: buffers})
@@ -115,8 +96,8 @@ func TestSmallFilesTakeLittleMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if buffers.now.Load() != 0 {
-		t.Errorf("%d bytes of buffers are out", buffers.now.Load())
+	if buffers.InUse() != 0 {
+		t.Errorf("%d bytes of buffers are out", buffers.InUse())
 	}
 }
 
@@ -136,7 +117,7 @@ func TestEveryFaultOfStaging(t *testing.T) {
 				return memstore.Fault{}
 			}
 			b := bucket(t, store, func(c *storage.Config) { c.UploadParallel = parallel })
-			buffers := &counting{Buffers: storage.NewBuffers(16 << 20)}
+			buffers := storage.NewBuffers(16 << 20)
 			up, err := b.Stage(t.Context(), "out/file", storage.StageOptions{PartBytes: partBytes, Buffers: buffers})
 			if err != nil {
 				t.Fatal(err)
@@ -158,8 +139,8 @@ func TestEveryFaultOfStaging(t *testing.T) {
 			if err := up.Discard(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if left, err := b.ListUploads(t.Context(), ""); err != nil || len(left) != 0 || buffers.now.Load() != 0 {
-				t.Fatalf("request %d failed: left %v, %v, %d bytes of buffers", at, left, err, buffers.now.Load())
+			if left, err := b.ListUploads(t.Context(), ""); err != nil || len(left) != 0 || buffers.InUse() != 0 {
+				t.Fatalf("request %d failed: left %v, %v, %d bytes of buffers", at, left, err, buffers.InUse())
 			}
 		}
 	}
@@ -173,7 +154,7 @@ func TestDiscardDoesNotWaitForASlowStore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		buffers := &counting{Buffers: storage.NewBuffers(32 << 20)}
+		buffers := storage.NewBuffers(32 << 20)
 		up, err := b.Stage(t.Context(), "out/file", storage.StageOptions{PartBytes: partBytes, Buffers: buffers})
 		if err != nil {
 			t.Fatal(err)
@@ -181,8 +162,8 @@ func TestDiscardDoesNotWaitForASlowStore(t *testing.T) {
 		if _, err := up.Write(make([]byte, 11<<20)); err != nil {
 			t.Fatal(err)
 		}
-		if err := up.Discard(t.Context()); err != nil || buffers.now.Load() != 0 {
-			t.Errorf("%v, %d bytes of buffers are out", err, buffers.now.Load())
+		if err := up.Discard(t.Context()); err != nil || buffers.InUse() != 0 {
+			t.Errorf("%v, %d bytes of buffers are out", err, buffers.InUse())
 		}
 	})
 }

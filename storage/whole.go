@@ -6,9 +6,6 @@ import (
 	"io"
 )
 
-// wholeUploadBytes is the least memory for the parts of WriteObject.
-const wholeUploadBytes = 64 << 20
-
 type replacingKey struct{}
 
 // CompletionCondition returns the condition under which a store completes an upload, if it supports one.
@@ -19,13 +16,12 @@ func CompletionCondition(ctx context.Context) Condition {
 // WriteObject makes an object of the bytes that write writes, which are about size. Readers find the earlier object or
 // the complete new one. Without replace, an earlier object is an error of kind Exists. S3 gets no condition for that,
 // so an object is replaced that arrives between the last check and the next request.
-func (b *Bucket) WriteObject(ctx context.Context, key string, size int64, replace bool,
+func (b *Bucket) WriteObject(ctx context.Context, key string, size int64, replace bool, buffers *Buffers,
 	write func(io.Writer) error) (err error) {
 	if replace {
 		ctx = context.WithValue(ctx, replacingKey{}, true)
 	}
-	part := PartBytes(size)
-	up, err := b.Stage(ctx, key, StageOptions{PartBytes: part, Buffers: NewBuffers(max(wholeUploadBytes, 2*part))})
+	up, err := b.Stage(ctx, key, StageOptions{PartBytes: buffers.PartBytes(size, size), Buffers: buffers})
 	if err != nil {
 		return err
 	}

@@ -182,6 +182,7 @@ func readManifest(fsys vfs.FS, m model.ManifestRef, do func(model.StagedFile) er
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+	follow(f, m.Bytes)
 	sum := crc32.New(castagnoli)
 	n, err := io.Copy(sum, f)
 	if err != nil {
@@ -191,7 +192,15 @@ func readManifest(fsys vfs.FS, m model.ManifestRef, do func(model.StagedFile) er
 		return model.Failf(model.ReasonCorruption,
 			"manifest %s is damaged: its length or checksum differs from the reported one", m.Path)
 	}
+	follow(f, m.Bytes)
 	return eachLine(io.NewSectionReader(f, 0, m.Bytes), do)
+}
+
+// follow has a remote file fetched ahead. Otherwise each small read of a large one would take a round trip.
+func follow(f vfs.File, size int64) {
+	if remote, ok := f.(vfs.Remote); ok {
+		remote.Follow(vfs.Range{Bytes: size})
+	}
 }
 
 // Files returns the files that a job adds, by name. It can be called until step commit.Finish.

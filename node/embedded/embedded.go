@@ -179,7 +179,7 @@ func (o Options) open() (*embedded, error) {
 	process.TuneCollector(memory)
 	o.Memory = memory
 	e := &embedded{o: o, duckdb: &process.DuckDB{Path: o.DuckDB}, space: space,
-		stores: cmp.Or(o.Stores, process.OpenStores(memory)), cache: process.NewCache(memory)}
+		stores: cmp.Or(o.Stores, process.OpenTaskStores(memory, o.Threads)), cache: process.NewCache(memory)}
 	e.o.Threads, e.fewerThreads = process.Threads(o.Threads, memory)
 	e.o.Slots = min(o.Slots, e.o.Threads)
 	m := process.Machine(o.Threads, memory)
@@ -298,6 +298,7 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 	run := process.Attempts{
 		Executor: "embedded", Scratch: e.space, Stores: e.stores, Buffers: buffers, Idle: idle, HostID: hostID,
 		Indexes: indexes, Source: e.o.Source, DuckDB: e.duckdb, Commands: true, Log: e.o.Logger, Cache: e.cache,
+		Parts: process.NewPartBuffers(e.o.Memory),
 	}.Run()
 	if e.o.Metrics != nil {
 		run = e.o.Metrics.Attempts(run)

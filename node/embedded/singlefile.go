@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/series"
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan/output/replace"
@@ -29,6 +30,8 @@ type singleFile struct {
 	spec  model.JobSpec
 	old   replace.File
 	notes model.Notes
+	// memory is the limit of the process that writes the file.
+	memory int64
 }
 
 // newSingleFile returns the output of a job, or an error if the job could not write it. It changes nothing.
@@ -112,6 +115,7 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	if err != nil {
 		return st, err
 	}
+	f.memory = o.Memory
 	job := f.spec
 	result, err := NewResult(o.TempDirs, &job)
 	if err != nil {
@@ -188,6 +192,10 @@ func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobSt
 	r.State, r.Failure = st.State, st.Failure
 }
 
+// leastUploadMemory is the memory limit that the upload of a result assumes at least. The job has ended by then, so the
+// parts can have more than their usual share of a small limit.
+const leastUploadMemory = 512 << 20
+
 // write moves, copies or converts the file of a result to its place, and records its size and the requests in the
 // receipt.
 func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) error {
@@ -206,7 +214,8 @@ func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) e
 		return writeFile(vfs.OS, f.spec.Out, f.replaces(), write)
 	}
 	use, err := withObject(ctx, f.spec.Out, func(b *storage.Bucket, key string) error {
-		return b.WriteObject(ctx, key, r.BytesOut, f.replaces(), write)
+		return b.WriteObject(ctx, key, r.BytesOut, f.replaces(), process.NewPartBuffers(max(f.memory, leastUploadMemory)),
+			write)
 	})
 	r.Store.Add(use)
 	return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
@@ -30,6 +31,7 @@ type Attempts struct {
 	Scratch  *scratch.Space
 	Indexes  *store.Cache // reads map outputs
 	Stores   *stores.Set
+	Parts    *storage.Buffers // of the uploads of all attempts
 	// Cache is that of the only job of this process; nil on a cluster.
 	Cache *readfs.Cache
 	// Buffers hold the pages of all attempts. Unused ones are returned to the system after a failed attempt, and when no
@@ -66,7 +68,6 @@ func (o Attempts) Run() executor.RunFunc {
 	if err != nil {
 		host = "unknown"
 	}
-	parts := storage.NewBuffers(partBytes)
 	giveBack := func() {
 		if err := o.Buffers.Trim(); err != nil {
 			o.Log.Warn("unused memory cannot be returned to the system", "error", err)
@@ -99,7 +100,8 @@ func (o Attempts) Run() executor.RunFunc {
 		guard := o.guard(a)
 		local := pending.Of(ctx).FS(guard.AttemptFS(o.Scratch.FS(), dir), dir)
 		input := inputOf(ctx, local, o.Stores, o.Cache, a)
-		files, err := filesOf(ctx, input, o.Stores, a, parts, budget)
+		unsent := &partFiles{fs: local, space: o.Scratch, dir: filepath.Join(dir, a.Attempt.String()+".parts")}
+		files, err := filesOf(ctx, input, o.Stores, a, o.Parts, unsent)
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())
 		}
@@ -114,13 +116,14 @@ func (o Attempts) Run() executor.RunFunc {
 			Fetch: blocks, Progress: progress, Source: o.Source, DuckDB: db, AllowExec: o.Commands, ScratchFree: free,
 			Confine: guard.Command, Log: o.Log,
 		}, a)
-		err = errors.Join(err, input.Close())
+		err = errors.Join(err, input.Close(), unsent.close())
 		use := tally.Counts().Use()
 		if res.Map != nil {
 			res.Map.Store = use
 		}
 		if res.Write != nil {
 			res.Write.Store = use
+			unsent.addTo(res.Write)
 		}
 		return res, err
 	}

@@ -13,18 +13,27 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// The buffers for reading ahead from object stores have an eighth of the memory limit, within these bounds. They belong
-// to the half that attempts do not use.
+// transferBytes returns the memory for the parts of uploads, and the most for reading ahead. Each is an eighth of the
+// limit, and belongs to the half that attempts do not use. Of a small limit, the program leaves less in that half.
+func transferBytes(memory int64) int64 {
+	const least, taken = 16 << 20, 160 << 20
+	return max(min(memory/8, (memory-taken)/4), least)
+}
+
+// Beyond enoughAheadBytes, the memory for reading ahead grows only with the threads: fresh memory is slow, and a few
+// threads gain nothing from it.
 const (
-	aheadShare    = 8
-	minAheadBytes = 16 << 20
-	maxAheadBytes = 512 << 20
+	enoughAheadBytes = 512 << 20
+	threadAheadBytes = 48 << 20
 )
 
 // OpenStores returns the object stores of a process with the given memory limit. Buckets are opened when a job uses
 // them, with the credentials from the usual places of each store.
-func OpenStores(memory int64) *stores.Set {
-	return stores.New(stores.Options{Config: storeConfig(memory)})
+func OpenStores(memory int64) *stores.Set { return OpenTaskStores(memory, 1) }
+
+// OpenTaskStores is OpenStores for a process that runs tasks with some threads.
+func OpenTaskStores(memory int64, threads int) *stores.Set {
+	return stores.New(stores.Options{Config: storeConfig(memory, threads)})
 }
 
 // sparseBytes is the size below which a second request costs a coordinator more than the bytes that it saves.
@@ -33,14 +42,14 @@ const sparseBytes = 16 << 10
 // CoordinatorStores returns the options for the object stores of a process whose jobs run elsewhere. It gains nothing
 // from fetching a small file whole, and all of the input would pass through its one link.
 func CoordinatorStores(memory int64) stores.Options {
-	cfg := storeConfig(memory)
+	cfg := storeConfig(memory, 1)
 	cfg.SparseBytes = sparseBytes
 	return stores.Options{Config: cfg}
 }
 
-func storeConfig(memory int64) storage.Config {
-	cfg := storage.Default()
-	cfg.AheadBytes = min(max(memory/aheadShare, minAheadBytes), maxAheadBytes)
+func storeConfig(memory int64, threads int) storage.Config {
+	cfg := storage.Default().ForThreads(threads)
+	cfg.AheadBytes = min(transferBytes(memory), max(enoughAheadBytes, int64(threads)*threadAheadBytes))
 	cfg.MaxControlBytes = 1 << 30 // the manifest of a task with a million files
 	return cfg
 }
@@ -91,18 +100,10 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, cache *readfs.C
 	return fsys
 }
 
-// partBytes limits the memory for parts of uploads in a process. It is exceeded if more files are open than it has
-// parts for.
-const partBytes = 128 << 20
-
-// waitingShare determines the memory for the finished files of an attempt whose uploads are in progress: this part of
-// its budget, and so a sixteenth of the memory limit for all attempts. It belongs to the half that attempts do not use.
-const waitingShare = 8
-
 // filesOf returns the file system to which an attempt writes its output: that of its input, unless the output is in a
 // bucket.
 func filesOf(ctx context.Context, input *readfs.FS, set *stores.Set, a model.Assignment,
-	parts storage.Buffers, budget int64) (vfs.FS, error) {
+	parts *storage.Buffers, scratch storage.Scratch) (vfs.FS, error) {
 	if a.Spec.Kind == model.TaskMap || !storage.IsURL(a.Conf.Out) {
 		return input, nil
 	}
@@ -110,6 +111,6 @@ func filesOf(ctx context.Context, input *readfs.FS, set *stores.Set, a model.Ass
 	if err != nil {
 		return nil, err
 	}
-	files.AllowWaiting(min(budget/waitingShare, partBytes))
+	files.UseScratch(scratch)
 	return files, nil
 }

@@ -19,7 +19,7 @@ type bucket struct {
 	vfs.FS
 	ctx     context.Context
 	out     *storage.Bucket
-	buffers storage.Buffers
+	buffers *storage.Buffers
 
 	mu     sync.Mutex // guards staged
 	staged map[string]*object

@@ -36,6 +36,9 @@ type assembler struct {
 	// resumable reports that another attempt of the task can continue after each file.
 	resumable bool
 	behind    bool // see Partition.WriteBehind
+	// expectedRows estimates all rows of key, and is 0 if they are unknown. rowBytes estimates their size in a file.
+	expectedRows int64
+	rowBytes     float64
 
 	key       model.PartitionKey
 	count     int  // number of finished files of key
@@ -107,6 +110,7 @@ func (a *assembler) endKey() error {
 	a.count = 0
 	a.keyRows = 0
 	a.keyBytes = 0
+	a.expectedRows = 0
 	a.ratio = 0
 	clear(a.packed)
 	return nil
@@ -142,6 +146,7 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 			"map output %s: a piece of partition %s has %d columns, the output %d",
 			p.From, a.key, len(p.Chunks), len(a.w.leaves))
 	}
+	a.expect(p)
 	if room := a.roomInFile(); room > 0 && room < p.Rows {
 		return false, a.appendDivided(p, []int64{room, p.Rows - room})
 	}
@@ -544,6 +549,9 @@ func (a *assembler) releaseCoders() {
 // create begins the partition's next file.
 func (a *assembler) create() (err error) {
 	a.file, err = a.w.create(a.w.names.final(a.key, a.count))
+	if err == nil {
+		a.file.expected.Store(a.expectedBytes())
+	}
 	if err == nil && a.resumable {
 		a.file.from = a.keyRows + 1
 	}

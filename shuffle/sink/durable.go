@@ -43,7 +43,7 @@ func (w *Writer) waits(bytes int64) bool {
 // place for writers that its assembler had; see leaveWriters.
 func (w *Writer) keep(f vfs.File, sent *sender, staged model.StagedFile) {
 	large := w.finished.Add(staged.Bytes) > cachedBytes
-	synced := w.leaveWriters(staged.Bytes)
+	synced := w.leaveWriters()
 	w.syncs.Go(func() (err error) {
 		defer synced()
 		defer parallel.Recover(&err)

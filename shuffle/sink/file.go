@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
@@ -41,6 +42,8 @@ type outFile struct {
 	footer footer
 	pos    int64 // bytes written so far
 	rows   int64
+	// expected is the estimate of its final size that a Stager gets.
+	expected atomic.Int64
 	// slot is that of model.StagedFile. place creates the file if it is written in place on a disk.
 	slot  string
 	place *inPlace
@@ -95,7 +98,7 @@ func (o *outFile) open() (err error) {
 	case o.place != nil:
 		o.f, err = o.place.create(o.path)
 	default:
-		o.f, err = stage(o.fs, o.path, o.final)
+		o.f, err = stage(o.fs, o.path, o.final, o.expected.Load())
 	}
 	return err
 }

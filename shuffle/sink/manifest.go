@@ -21,23 +21,24 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Stager is a file system on which files are staged under their final names, because it has no rename: an object store.
 // Sync makes a file durable, and completes it if it is written in place. Remove with the staged name deletes it.
 type Stager interface {
-	// Stage begins a file whose final name is below the output directory.
-	Stage(staged, final string) (vfs.File, error)
+	// Stage begins a file whose final name is below the output directory. expectedBytes estimates its size, and is 0 if
+	// that is unknown.
+	Stage(staged, final string, expectedBytes int64) (vfs.File, error)
 	// Upload returns what the publisher needs to know about a synced file.
 	Upload(staged string) (json.RawMessage, error)
 }
 
-// Uploader is a Stager that limits the finished files whose Sync is in progress by their bytes.
+// Uploader is a Stager that limits the finished files whose Sync is in progress, and their memory.
 type Uploader interface {
-	// Reserve reserves the memory of a finished file until release is called. It does not wait.
-	Reserve(fileBytes int64) (release func(), ok bool)
+	// Reserve reserves a place for a finished file until release is called. It does not wait.
+	Reserve() (release func(), ok bool)
 }
 
 // leaveWriters returns the function that ends the sync of a finished file. An upload gives up its place for writers
-// before that if there is memory for it, so that the store limits the uploads. A limit that the user has set holds.
-func (w *Writer) leaveWriters(fileBytes int64) (synced func()) {
+// before that if the store has one for it, so that the store limits the uploads. A limit that the user has set holds.
+func (w *Writer) leaveWriters() (synced func()) {
 	if u, ok := w.cfg.FS.(Uploader); ok && w.cfg.Conf.Spec.WritersPerTask == 0 {
-		if release, ok := u.Reserve(fileBytes); ok {
+		if release, ok := u.Reserve(); ok {
 			<-w.writers
 			return release
 		}
@@ -46,9 +47,9 @@ func (w *Writer) leaveWriters(fileBytes int64) (synced func()) {
 }
 
 // stage creates a staged file.
-func stage(fsys vfs.FS, staged, final string) (vfs.File, error) {
+func stage(fsys vfs.FS, staged, final string, expectedBytes int64) (vfs.File, error) {
 	if s, ok := fsys.(Stager); ok {
-		return s.Stage(staged, final)
+		return s.Stage(staged, final, expectedBytes)
 	}
 	return fsys.CreateNew(staged)
 }

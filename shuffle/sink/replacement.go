@@ -19,6 +19,7 @@ type Old struct {
 	// RelPath is that of model.SplitChunk, and Number the place of the file in its split.
 	RelPath string
 	Number  int
+	Bytes   int64
 	// Schema, KeyValue and Codec are those of the new file. OtherCodec reports that the old file has another codec.
 	Schema     *schema.Schema
 	KeyValue   metadata.KeyValueMetadata
@@ -62,6 +63,7 @@ func (w *Writer) Replace(old Old) (_ *Replacement, err error) {
 	if r.file, err = w.create(w.names.replacing(&old)); err != nil {
 		return nil, err
 	}
+	r.file.expected.Store(old.Bytes)
 	r.file.footer = footer{common: r.footers, sorted: fileSorting{columns: old.Sorting}}
 	if r.table != nil {
 		r.file.metrics = r.table.metrics(model.FileMetrics{Partition: directoryOf(old.RelPath), Rewritten: true})

@@ -13,17 +13,17 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// farStore is an Uploader with memory for a number of files.
+// farStore is an Uploader with places for a number of files.
 type farStore struct {
 	*farDisk
 	room *semaphore.Weighted
 }
 
-func (s farStore) Reserve(int64) (func(), bool) {
+func (s farStore) Reserve() (func(), bool) {
 	return func() { s.room.Release(1) }, s.room.TryAcquire(1)
 }
 
-func TestUploadsAreLimitedByMemoryOrByTheUser(t *testing.T) {
+func TestUploadsAreLimitedByTheStoreOrByTheUser(t *testing.T) {
 	const room, places = 10, 1 + model.DefaultWritersPerTask
 	for writers, want := range map[int]int{0: room + places, 3: 3} {
 		synctest.Test(t, func(t *testing.T) {

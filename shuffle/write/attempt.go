@@ -33,6 +33,8 @@ type attempt struct {
 	replacer   *replacer // nil unless the rows are those of a file that is written again
 	spills     int       // how often a fused attempt has run out of memory
 	compressed bool      // the pages of some run could be compressed
+	// allPerRead estimates how many rows the attempt has in all for each row that it has read.
+	allPerRead float64
 }
 
 func newAttempt(c Config, rules pages.Rules) (*attempt, error) {

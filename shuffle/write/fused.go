@@ -184,6 +184,7 @@ func (d *fused) openFile(id uint32) bool {
 	default:
 		d.writing[id] = d.w.Partition(d.key(id))
 	}
+	d.writing[id].Expect(int64(d.allPerRead * float64(d.pages.Partition(id).Rows())))
 	return true
 }
 
@@ -394,6 +395,19 @@ func (d *fused) size(id uint32) int64 {
 	return p.Memory() + p.Away() + d.sealed[id]
 }
 
+// uploadBytes is what an attempt leaves to its uploads while it writes. They have memory of their own, but with a small
+// limit that is the room which open row groups and garbage would otherwise have.
+const uploadBytes = 32 << 20
+
+// roomToWrite returns the memory for the partitions or buckets that are written at the same time.
+func (d *fused) roomToWrite() int64 {
+	room := d.MemoryBytes - d.pages.Bytes()
+	if _, uploads := d.FS.(sink.Stager); uploads {
+		room -= uploadBytes
+	}
+	return max(room, 0)
+}
+
 // concurrentWriters is how many of some partitions are assembled at the same time. Each may need memory for one row
 // group of finished pages and the same amount for open pages, in addition to the page store.
 func (d *fused) concurrentWriters(ids []uint32) int {
@@ -404,7 +418,7 @@ func (d *fused) concurrentWriters(ids []uint32) int {
 	if d.Conf.RowGroupBytes > 0 {
 		each = min(each, d.Conf.RowGroupBytes)
 	}
-	room := max(d.MemoryBytes-d.pages.Bytes(), 0)
+	room := d.roomToWrite()
 	return int(min(int64(d.Threads), max(room/(2*each), 1)))
 }
 

@@ -65,6 +65,7 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	}
 	m.mostExcess = max(m.mostExcess, m.excess(r))
 	m.largestRun = max(m.largestRun, r.decoded)
+	m.allPerRead = float64(m.expectedRows(r)) / float64(max(m.inRows+r.rows, 1))
 	m.inRows += r.rows
 	m.inBytes += r.bytes
 	gathered := r.rows

@@ -202,7 +202,7 @@ func (d *bucketWriter) concurrency(ids []uint32) (buckets int, each arrange.Limi
 		bucketBytes = max(bucketBytes, bucketCopies*(size+d.keyBytes(id))+max(widest-size, 0)+rows*arrangedRowBytes)
 		leafBytes = max(leafBytes, widest+rows*encodedRowBytes)
 	}
-	room := max(d.MemoryBytes-d.pages.Bytes(), 0)
+	room := d.roomToWrite()
 	buckets = min(d.Threads, len(ids), max(d.Threads/3+3, len(ids)/4), int(max(room/bucketBytes, 1)))
 	spare := room/int64(buckets) - bucketBytes
 	if buckets == d.Threads { // a thread helps another bucket only while its own one encodes no leaf

@@ -68,7 +68,7 @@ func (r *rewrite) newReplacer(c Config, crew *parallel.Crew, old *files.Old, num
 	}
 	sorting, bloom := d.layout()
 	d.file, err = r.w.Replace(sink.Old{RelPath: old.Chunk.RelPath, Number: number, Schema: d.out, KeyValue: d.keyValue,
-		Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom})
+		Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom, Bytes: old.Chunk.FileSize})
 	return d, err
 }
 

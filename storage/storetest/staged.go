@@ -249,10 +249,11 @@ func (t *suite) sweep() {
 
 func (t *suite) writeObject() {
 	write := func(content string, replace bool, failure error) error {
-		return t.out.WriteObject(t.Context(), t.prefix+"a.csv", int64(len(content)), replace, func(w io.Writer) error {
-			_, err := io.WriteString(w, content)
-			return errors.Join(err, failure)
-		})
+		return t.out.WriteObject(t.Context(), t.prefix+"a.csv", int64(len(content)), replace, t.buffers,
+			func(w io.Writer) error {
+				_, err := io.WriteString(w, content)
+				return errors.Join(err, failure)
+			})
 	}
 	want := func(content string) {
 		t.Helper()

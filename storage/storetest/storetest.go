@@ -76,7 +76,7 @@ type suite struct {
 	*testing.T
 	out     *storage.Bucket
 	prefix  string
-	buffers storage.Buffers
+	buffers *storage.Buffers
 	write   func(key string, content []byte) // nil if out can be written
 }
 

@@ -23,11 +23,13 @@ type Files struct {
 	vfs.FS
 	ctx   context.Context
 	place place
-	opt   storage.StageOptions
+	opt   storage.StageOptions // without PartBytes
+	// targetBytes is model.JobConf.TargetFileBytes.
+	targetBytes int64
 	// inPlace is model.JobConf.WritesInPlace.
 	inPlace bool
 
-	// waiting is the memory for finished files whose uploads are in progress; see Reserve.
+	// waiting limits the finished files whose uploads are in progress; see Reserve.
 	waiting *semaphore.Weighted
 
 	mu     sync.Mutex         // guards staged
@@ -37,14 +39,14 @@ type Files struct {
 // NewFiles returns the file system of an attempt. ctx applies to all requests except those that remove staged files.
 // Uploads take their memory from buffers.
 func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.JobConf,
-	buffers storage.Buffers) (*Files, error) {
+	buffers *storage.Buffers) (*Files, error) {
 	p, err := openPlace(ctx, buckets, conf.Out, conf.Job, conf.UUID)
 	if err != nil {
 		return nil, err
 	}
 	f := &Files{FS: below, ctx: ctx, place: p, staged: map[string]*upload{}, inPlace: conf.WritesInPlace(),
-		waiting: semaphore.NewWeighted(0),
-		opt:     storage.StageOptions{PartBytes: storage.PartBytes(conf.TargetFileBytes), Buffers: buffers}}
+		waiting: semaphore.NewWeighted(int64(p.bucket.Config().MaxInFlight)),
+		opt:     storage.StageOptions{Buffers: buffers}, targetBytes: conf.TargetFileBytes}
 	if to := conf.ToTable; to != nil {
 		f.ctx = storage.WithOptionalCleanup(ctx) // the cleanup of the job reports what an attempt may not remove
 		if to.Tag != "" {
@@ -57,21 +59,23 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 // Unwrap implements vfs.Wrapper: the input is opened in the underlying file system.
 func (f *Files) Unwrap() vfs.FS { return f.FS }
 
-// AllowWaiting sets the memory that Reserve may use. It must be called before the first file is staged.
-func (f *Files) AllowWaiting(bytes int64) { f.waiting = semaphore.NewWeighted(bytes) }
+// UseScratch sets where unsent parts wait if their memory is used up. It must be called before a file is staged.
+func (f *Files) UseScratch(s storage.Scratch) { f.opt.Scratch = s }
 
-// Reserve implements sink.Uploader.
-func (f *Files) Reserve(fileBytes int64) (release func(), ok bool) {
-	bytes := storage.UploadBytes(fileBytes)
-	if !f.waiting.TryAcquire(bytes) {
+// Reserve implements sink.Uploader. As many files may wait as the bucket accepts requests at a time. Their bytes count
+// in the buffers.
+func (f *Files) Reserve() (release func(), ok bool) {
+	if !f.waiting.TryAcquire(1) {
 		return nil, false
 	}
-	return func() { f.waiting.Release(bytes) }, true
+	return func() { f.waiting.Release(1) }, true
 }
 
 // Stage implements sink.Stager.
-func (f *Files) Stage(staged, final string) (vfs.File, error) {
-	up, err := f.place.bucket.Stage(f.ctx, f.place.prefix+final, f.opt)
+func (f *Files) Stage(staged, final string, expectedBytes int64) (vfs.File, error) {
+	opt := f.opt
+	opt.PartBytes = opt.Buffers.PartBytes(expectedBytes, f.targetBytes)
+	up, err := f.place.bucket.Stage(f.ctx, f.place.prefix+final, opt)
 	if err != nil {
 		return nil, err
 	}

@@ -183,7 +183,7 @@ type objects struct {
 	vfs.FS
 	bucket  *storage.Bucket
 	ctx     context.Context
-	buffers storage.Buffers
+	buffers *storage.Buffers
 }
 
 // CreateNew begins an upload. The object exists after Close.

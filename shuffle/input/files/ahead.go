@@ -108,7 +108,7 @@ func (s *Source) nextStep() (step, bool) {
 	mayLoad := s.loading < s.threads
 	rows, unfinished := int64(0), 0
 	for i := s.at; ; i++ {
-		needed := i-s.at <= s.threads || rows < s.want.Rows
+		needed := i-s.at <= s.leastAhead || rows < s.want.Rows
 		if i == len(s.open) && (!needed || !s.admit()) {
 			return step{}, false
 		}

@@ -61,6 +61,7 @@ type Config struct {
 type Source struct {
 	threads    int
 	maxSteps   int
+	leastAhead int // files that are opened after the one that is read, however few rows are wanted
 	maxOpen    int
 	maxWhole   int   // number of open files that may be in memory
 	aheadBytes int64 // limit of held
@@ -135,9 +136,12 @@ func New(c Config) (*Source, error) {
 		s.parts = lists.Of(c.Split.Chunks, func(c model.SplitChunk) part { return part{SplitChunk: c} })
 	}
 	s.maxWhole = int(resources.TinyFiles.Of(c.MemoryBytes) / parquet.WholeBytes)
-	s.maxSteps = s.threads
+	s.maxSteps, s.leastAhead = s.threads, s.threads
 	if len(s.parts) > 0 && s.parts[0].ETag != "" {
 		s.remote = o.records == nil
+		if !s.remote { // while each thread decodes a file of records, its next one is on the way
+			s.leastAhead = 2 * s.threads
+		}
 		if !o.skipBad { // skipBad decodes all rows of a file when it is opened
 			s.maxSteps = max(s.threads, remoteOpens)
 		}
