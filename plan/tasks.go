@@ -114,7 +114,7 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 		j, err = s.InGroups(ctx, j, m, r.Cluster)
 	}
 	if err == nil {
-		j, err = s.AddCurves(ctx, j)
+		j, err = s.AddCurves(ctx, s.InWaves(j, m))
 	}
 	if err == nil {
 		j, err = s.MergeNeighbours(ctx, j)

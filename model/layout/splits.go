@@ -36,8 +36,8 @@ const (
 )
 
 // ShuffleSlots returns the number of slots for which the input of a shuffle is packed on every cluster. The bytes of
-// the output depend on the splits, so the splits must not depend on the executors. Text and Arrow files take longer to
-// read than Parquet files of their size, so their splits stay small until there are many.
+// the output depend on the splits, so only Machine.Waves adapts them to the executors. Text and Arrow files take longer
+// to read than Parquet files of their size, so their splits stay small until there are many.
 func ShuffleSlots(inputBytes int64, records bool) int {
 	if records {
 		return int(min(max(largeSplits, inputBytes/smallSplit), manySplits))

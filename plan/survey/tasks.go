@@ -70,6 +70,17 @@ func (s *Survey) ClusterSlots() int {
 	return slots
 }
 
+// InWaves returns a shuffle with splits that keep a machine busy to the end, unless the user has chosen the splits, or
+// they determine the partitions: round robin begins anew in each, and joined partitions follow the sizes of pieces.
+func (s *Survey) InWaves(j layout.Job, m layout.Machine) layout.Job {
+	p := &j.Conf.Partitioning
+	followsSplits := p.Kind == model.PartitionNone || (p.Kind == model.PartitionRoundRobin && p.N > 1) || p.Coalesce
+	if j.Conf.Execution != model.ExecutionFused && s.Job.PlansSplits() && !followsSplits {
+		j.Splits = m.Waves(j.Splits)
+	}
+	return j
+}
+
 // WithLeastMemory returns the job with the memory that each of its tasks needs if several divide a machine.
 func (s *Survey) WithLeastMemory(j layout.Job) (layout.Job, error) {
 	bytes, err := s.Schema.OutBytes(&s.Job)
