@@ -97,7 +97,7 @@ func (e *Executor) stopAll() {
 
 // reserve reserves scratch space for an attempt, which also chooses the run directory that it writes to.
 func (e *Executor) reserve(a model.Assignment) (*scratch.Reservation, error) {
-	var bytes int64 // a reduce attempt writes nothing to scratch
+	var bytes int64 // the scheduler keeps the space of a reduce attempt free
 	if s := a.Spec.Split; s != nil {
 		bytes = s.Bytes/scratchDenominator*scratchNumerator + scratchFloor
 	}
@@ -112,7 +112,8 @@ func (e *Executor) reserve(a model.Assignment) (*scratch.Reservation, error) {
 		return nil, model.Failf(model.ReasonIO, "attempt %s on executor %s: %w", a.Attempt, e.c.ID, err)
 	}
 	if err != nil {
-		return nil, model.Failf(model.ReasonDiskFull, "attempt %s on executor %s: %w", a.Attempt, e.c.ID, err)
+		return nil, model.Failf(model.ReasonDiskFull, "attempt %s on executor %s: %w", a.Attempt, e.c.ID, err).
+			WithCode(model.CodeScratch)
 	}
 	return r, nil
 }

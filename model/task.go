@@ -331,6 +331,9 @@ type ReduceRange struct {
 	Joined bool  `json:"joined,omitempty"`
 	Rows   int64 `json:"rows"`  // as the map outputs reported
 	Bytes  int64 `json:"bytes"` // as the map outputs reported
+	// Collected is the most bytes that the task must have before it can write the first of them: a sorted partition, or
+	// a band. They take scratch space unless they fit into its memory. 0 means that it writes pieces as they arrive.
+	Collected int64 `json:"collected,omitempty"`
 }
 
 // Contains reports whether a reduce task of the range reads a partition. Rows of one value can also be in the shared

@@ -51,6 +51,10 @@ func (p *Plan) Explain(ctx context.Context, threads int, exact bool) (e layout.E
 	}
 	if p.Changes.Change != nil {
 		e.Changes = new(p.Changes.Rows)
+		// The keys are gone when the tasks begin. A cluster stores them next to the output.
+		if keys := p.Changes.KeyBytes; keys > e.Scratch.Peak.Value && p.request.Memory > 0 {
+			e.Scratch.Peak = layout.Figure{Value: keys, Kind: layout.Estimate}
+		}
 	}
 	if nothing == "" || p.Job.Again { // that can remove rows without reading any
 		err = p.explainRemoval(ctx, &e, in)
@@ -80,6 +84,11 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 	}
 	in.Deletes = p.Schema.Input.HasDeletes()
 	e = layout.Explain(*in)
+	if m := p.request.MeanExecutor; m.Count > 0 {
+		if e.Scratch, err = partitioning.Scratch(ctx, p.Rows(), &p.Tasks, &e, p.keptShare(), m); err != nil {
+			return e, err
+		}
+	}
 	explainRecords(&e, p.Survey)
 	e.AddNotes(warnOfEqualNames(&p.Job, &e)...)
 	if p.Tasks.Conf.DropsRows || (p.request.OldFile.Input != "" && p.Job.Where != "") {
@@ -92,6 +101,16 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 		e.AddNotes(layout.DroppedNotes(p.Job.Out, e.RowsFiltered.Value, e.RowsIn.Value)...)
 	}
 	return e, err
+}
+
+// keptShare returns the part of the input's rows that no key leaves out.
+func (p *Plan) keptShare() float64 {
+	if p.Changes.Change == nil || p.Changes.Rows.LeftOut() == 0 {
+		return 1
+	}
+	rows := &p.Changes.Rows
+	kept := float64(rows.Inserted + rows.Replaced)
+	return kept / (kept + float64(rows.LeftOut()))
 }
 
 // ExplainQueries returns the stages of a plan with queries.

@@ -94,6 +94,8 @@ type Request struct {
 	SlotMemory int64
 	// ClusterThreads is the number of threads of all executors, in a Cluster; 0 if it has none yet.
 	ClusterThreads int
+	// MeanExecutor is that for which Explain estimates the scratch space; the zero value leaves that out.
+	MeanExecutor layout.MeanExecutor
 	// Search is needed only by jobs that change single rows.
 	Search rowchange.Resources
 	// Compaction is a choice of files that the caller has made and shown already, or nil.

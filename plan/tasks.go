@@ -44,6 +44,7 @@ func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) 
 		}
 		j = p.Changes.AddTo(j)
 		j.Figures, err = figures(ctx, s, j, r.SlotMemory)
+		j.Collected = partitioning.LargestCollected(&j.Conf, j.ScratchBytes())
 		if r.Compaction != nil {
 			j.Store = r.Compaction.Store
 		}

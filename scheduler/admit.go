@@ -19,6 +19,8 @@ import (
 //   - A larger job passes a waiting one only while that one has to wait for older jobs in any case.
 //   - A job pauses if the needs of the older jobs and its own grow beyond the capacity.
 //
+// The need of a job includes room for its reduce tasks; collect.go admits them one by one.
+//
 // Admission is computed in each round and is not in the journal: a job that uses scratch has been admitted. giveway.go
 // describes what happens if the disks are full nevertheless.
 
@@ -66,7 +68,9 @@ func (s Shape) writesScratch() bool { return s.Kind == model.TaskMap || s.Progra
 func (st *stage) writesScratch() bool { return st.job.shapes[st.id.Stage].writesScratch() }
 
 // deferred reports whether the tasks of a stage wait for the admission of their job.
-func (st *stage) deferred() bool { return st.job.deferred && st.writesScratch() }
+func (st *stage) deferred() bool {
+	return st.job.deferred && (st.writesScratch() || st.job.shortage.spills)
+}
 
 // willWrite reports whether the job has unfinished tasks that write to scratch.
 func (j *job) willWrite() bool {
@@ -151,10 +155,15 @@ func (s *Scheduler) admit(now time.Time) {
 	var first *job // of the jobs that will write to scratch, admitted or not
 	for _, j := range s.jobs {
 		j.deferred = false
-		writes := j.willWrite()
-		switch need := j.need(); {
+		writes, reducing := j.willWrite(), s.reduceBytes(j)
+		spills := reducing > 0 || j.shortage.spills || j.shortage.waits
+		switch need := j.need() + reducing; {
 		case !writes:
-			a.add(j.heldBytes() * int64(j.replicas))
+			a.add(j.heldBytes()*int64(j.replicas) + reducing)
+			if spills {
+				j.deferred = a.oldest != nil && s.restsForScratch(now, j)
+				a.noteAdmitted(j)
+			}
 		case j.gaveWay && (first != nil || a.large > 0):
 			j.deferred = true
 		case j.usesScratch() || unlimited:
@@ -167,7 +176,7 @@ func (s *Scheduler) admit(now time.Time) {
 		default:
 			candidates = append(candidates, candidate{j, a.large})
 		}
-		if writes && first == nil {
+		if (writes || spills) && first == nil {
 			first = j
 		}
 	}
@@ -179,7 +188,7 @@ func (s *Scheduler) admitCandidates(now time.Time, candidates []candidate) {
 	before := a.large
 	reserved := false // a job waits only for younger ones
 	for _, c := range candidates {
-		j, need := c.j, c.j.need()
+		j, need := c.j, c.j.need()+s.reduceBytes(c.j)
 		hasOlder := a.oldest != nil && a.oldest.seq < j.seq
 		switch {
 		case hasOlder && (a.oldest.shortage.urgent || s.restsForScratch(now, j)):
@@ -203,6 +212,12 @@ func (a *admission) noteAdmitted(j *job) {
 // Deferred reports whether a job may not write to scratch now.
 func (s *Scheduler) Deferred(id model.JobID) bool { return s.byID[id] != nil && s.byID[id].deferred }
 
+// HasScratchFor reports whether all executors together have the space for the map outputs of a job, if that is known.
+func (s *Scheduler) HasScratchFor(id model.JobID) bool {
+	j := s.byID[id]
+	return j == nil || s.admission.capacity == 0 || j.need() <= s.admission.capacity
+}
+
 // WhyDeferred describes the wait of such a job; "" for another one.
 func (s *Scheduler) WhyDeferred(id model.JobID) string {
 	j := s.byID[id]
@@ -210,7 +225,7 @@ func (s *Scheduler) WhyDeferred(id model.JobID) string {
 		return ""
 	}
 	text := "waiting for scratch space that other jobs use"
-	if need, all := j.need(), s.admission.capacity; need > 0 && all > 0 {
+	if need, all := j.need()+s.reduceBytes(j), s.admission.capacity; need > 0 && all > 0 {
 		text += fmt.Sprintf(": it needs about %s of %s", model.Size(need), model.Size(all))
 	}
 	return text

@@ -31,7 +31,9 @@ func (e ExecutorScratch) apply(s *Scheduler, _ time.Time) error {
 	if x := s.executor(e.On); x != nil {
 		s.copyDirty = s.copyDirty || x.lowScratch != e.Low
 		// The sum is taken now, because x.bytes also changes between two reports.
-		x.capacity = max(e.Free, e.Free+x.bytes+x.usedScratch)
+		least := max(e.Free, e.Free+x.bytes+x.usedScratch)
+		// Reduce attempts have filled an unknown part of their space, so the capacity stays if that can explain it.
+		x.capacity = least + min(max(x.capacity-least, 0), x.collecting.bytes)
 		if e.Size > 0 {
 			x.capacity = min(x.capacity, e.Size)
 		}
@@ -60,7 +62,7 @@ func (e JobStarted) apply(s *Scheduler, _ time.Time) error {
 		}
 	}
 	j := &job{id: e.Job, seq: s.nextSeq, shapes: slices.Clone(e.Shapes), pool: e.Pool, limits: e.Limits,
-		replicas: max(1, e.Replicas), demand: e.Demand, estimate: e.Scratch}
+		replicas: max(1, e.Replicas), demand: e.Demand, estimate: e.Scratch, collected: e.Collected}
 	s.nextSeq++
 	if j.replicas > 1 {
 		s.replicated++
@@ -90,6 +92,10 @@ func (e StageStarted) apply(s *Scheduler, _ time.Time) error {
 		st.tasks[i] = task{weight: w, committed: -1, last: -1}
 		if e.Hosts != nil {
 			st.tasks[i].hosts = e.Hosts[i]
+		}
+		if i < len(e.Collected) {
+			st.tasks[i].collected = e.Collected[i]
+			st.collected = max(st.collected, e.Collected[i])
 		}
 		st.pending[i] = i
 		st.weight += w
@@ -184,7 +190,7 @@ func (e AttemptStarted) apply(s *Scheduler, now time.Time) error {
 	t.deaths.Tried = t.deaths.OnTrial
 	st.unqueue(e.Attempt.Task.Index)
 	st.running++
-	st.job.gaveWay = false
+	st.job.gaveWay, st.job.shortage.waits = false, false
 	st.lookSoon(now)
 	x.running = append(x.running, ref{st, e.Attempt.Task.Index, e.Attempt.Number})
 	st.takeResources(x, t, e.Threads, e.Memory, +1)
@@ -203,6 +209,8 @@ func (st *stage) takeResources(x *executor, t *task, threads int, memory int64, 
 	x.usedMemory += int64(sign) * memory
 	st.job.threads += sign * threads
 	st.job.memory += int64(sign) * memory
+	x.collecting.add(t, memory, sign)
+	st.job.collecting.add(t, memory, sign)
 	if st.usesSlot() {
 		x.maps += sign
 		x.usedScratch += int64(sign) * t.weight
@@ -258,7 +266,7 @@ func (e AttemptFailed) apply(s *Scheduler, now time.Time) error {
 		t.memory++
 	}
 	if e.Failure.Reason == model.ReasonDiskFull {
-		s.noteFull(now, st, a.on)
+		s.noteFull(now, st, a.on, &e.Failure)
 	}
 	s.blameAttempt(now, failedOn, e.Failure.Reason)
 	if e.Unreached != nil {

@@ -113,6 +113,12 @@ func (s *Scheduler) nextLaunch(now time.Time, r *room, t *turn) (l Launch, ok bo
 				return Launch{}, false
 			case noRoom:
 				r.reserve(now, t, st, &st.tasks[i])
+			case noScratch:
+				t.j.shortage.waits = true
+				// Other jobs may use the threads meanwhile, unless their tasks could keep the oldest job waiting for ever.
+				if t.j == s.admission.oldest && t.threads == 0 {
+					r.reserve(now, t, st, &st.tasks[i])
+				}
 			}
 			t.passed++
 		}
@@ -124,10 +130,11 @@ func (s *Scheduler) nextLaunch(now time.Time, r *room, t *turn) (l Launch, ok bo
 type outcome uint8
 
 const (
-	placed  outcome = iota
-	atLimit         // its job has reached a limit
-	noRoom          // it needs more than any executor has free
-	waits           // for a thread near its data
+	placed    outcome = iota
+	atLimit           // its job has reached a limit
+	noRoom            // it needs more than any executor has free
+	noScratch         // the executors with room lack the scratch space; see collect.go
+	waits             // for a thread near its data
 )
 
 // choose selects an executor for a pending task.
@@ -136,6 +143,9 @@ func (s *Scheduler) choose(now time.Time, r *room, t *turn, st *stage, i int) (p
 		return place{}, atLimit
 	}
 	p := r.pick(t, st, &st.tasks[i], nil, "")
+	if p.x == nil && r.lackedScratch {
+		return place{}, noScratch
+	}
 	if p.x == nil {
 		return place{}, noRoom
 	}

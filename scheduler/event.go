@@ -83,6 +83,8 @@ type JobStarted struct {
 	Demand layout.Demand `json:"demand,omitzero"`
 	// Scratch is the estimated size of its map outputs in bytes, without copies; 0 if it is not known.
 	Scratch int64 `json:"scratch,omitempty"`
+	// Collected estimates the largest element of StageStarted.Collected.
+	Collected int64 `json:"collected,omitempty"`
 }
 
 // StageStarted adds the tasks of a stage. Weights are their sizes in bytes; larger tasks start first. Durable.
@@ -91,6 +93,8 @@ type StageStarted struct {
 	Weights []int64
 	// Hosts are the ids of the hosts near the input of each task, best first; nil if all hosts are equally near.
 	Hosts [][]string
+	// Collected has model.ReduceRange.Collected for each task; nil if no task collects rows.
+	Collected []int64
 }
 
 // ExecutorUp reports that an incarnation registered, for the first time or again, and may get attempts. Volatile.

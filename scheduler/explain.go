@@ -50,6 +50,8 @@ func (s *Scheduler) whyNoRoom(j *job) string {
 		return "no executor takes tasks"
 	case slices.ContainsFunc(j.stages, waitsForScratch) && len(s.staying()) == 0:
 		return "the scratch disks of all executors are full"
+	case j.shortage.waits:
+		return "its tasks wait for scratch space that other jobs use"
 	case s.othersRun(j):
 		return "other jobs use the executors"
 	}

@@ -12,7 +12,8 @@ import (
 // After a wrong estimate, or the loss of disks, the oldest admitted job can find no scratch space. No further job is
 // admitted then, and space is released in this order:
 //
-//  1. Jobs that have written all their map outputs finish, if that releases as much as step 2.
+//  1. Jobs that have written all their map outputs finish, if that releases as much as step 2, and if their reduce
+//     tasks find the space for it.
 //  2. The youngest job gives way: its attempts stop, its map outputs are removed, and it waits for the older jobs.
 //
 // The oldest job never gives way, so every job eventually has the disks for itself. Only then can it fail for a lack of
@@ -54,13 +55,18 @@ type shortage struct {
 	last   time.Time   // of the last round
 	urgent bool        // it has found no space as the oldest job
 	final  bool        // no other job had space to release
+	spills bool        // a task that writes no map output has found scratch full
+	waits  bool        // a task waits for the space of collected rows, and no attempt has started since
 }
 
-func (s *Scheduler) noteFull(now time.Time, st *stage, x *executor) {
-	if !st.writesScratch() {
-		return // the disk of the output is full
-	}
+func (s *Scheduler) noteFull(now time.Time, st *stage, x *executor, f *model.Failure) {
 	h := &st.job.shortage
+	if !st.writesScratch() {
+		if !f.HasCode(model.CodeScratch) {
+			return // the disk of the output is full
+		}
+		h.spills = true
+	}
 	if now.Before(s.released.Add(releaseTime)) {
 		h.last = now
 		return
@@ -83,7 +89,8 @@ func (s *Scheduler) noteReleased(now time.Time) {
 func (s *Scheduler) findsNoSpace(j *job) bool {
 	wanted := j.wanted()
 	i := slices.IndexFunc(j.stages, func(st *stage) bool {
-		return wanted[st.id.Stage] && st.writesScratch() && len(st.pending)+len(st.held) > 0
+		needsSpace := st.writesScratch() || j.shortage.spills
+		return wanted[st.id.Stage] && needsSpace && len(st.pending)+len(st.held) > 0
 	})
 	if i < 0 {
 		return false
@@ -167,10 +174,16 @@ func (s *Scheduler) noteEnded(now time.Time, j *job) {
 	}
 }
 
+// finishes reports whether the job can end without further space.
+func (j *job) finishes() bool {
+	stuck := j.shortage.spills || (j.shortage.waits && j.threads == 0)
+	return !j.willWrite() && !stuck
+}
+
 // finishingBytes returns the scratch space of the jobs that can end without further space.
 func (s *Scheduler) finishingBytes() (bytes int64) {
 	for _, j := range s.jobs {
-		if !j.willWrite() {
+		if j.finishes() {
 			bytes += j.heldBytes()
 		}
 	}
@@ -180,7 +193,7 @@ func (s *Scheduler) finishingBytes() (bytes int64) {
 // releasable returns what an unfinished job can release. Executors of earlier versions keep their map outputs.
 func (j *job) releasable() (g GiveWay, bytes int64) {
 	g.Job = j.id
-	if !j.usesScratch() || !j.willWrite() {
+	if !j.usesScratch() || j.finishes() {
 		return g, 0
 	}
 	for _, st := range j.stages {
@@ -204,7 +217,7 @@ func (j *job) releasable() (g GiveWay, bytes int64) {
 // AwaitsScratch reports whether a job that finds no scratch space can still get some from other jobs.
 func (s *Scheduler) AwaitsScratch(id model.JobID) bool {
 	j := s.byID[id]
-	if j == nil || !j.willWrite() {
+	if j == nil || j.finishes() {
 		return false
 	}
 	if j != s.admission.oldest {

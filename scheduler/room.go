@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // room contains the free resources of the executors that may get attempts, during one round of placement.
@@ -15,6 +16,10 @@ type room struct {
 	now    time.Time
 	// current are the executors that tasks which write Parquet wait for; see outdated.go.
 	current []*executor
+	// oldestSpills reports that the oldest job has got a reduce attempt that needs scratch space in this round.
+	oldestSpills bool
+	// lackedScratch reports that the last pick has passed over an executor only for its scratch space.
+	lackedScratch bool
 }
 
 // space is one executor in a room. The used resources include those assigned in this round.
@@ -24,6 +29,8 @@ type space struct {
 	memory  int64
 	scratch int64
 	maps    int
+	// collecting is a part of the scratch space besides scratch.
+	collecting collection
 	// others is set if the executor is set aside, and has what the usable ones run. It then gets only attempts with a
 	// program, and those for which the others are too old.
 	others *Programs
@@ -48,6 +55,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	r := &s.room
 	r.of, r.usable = r.of[:0], r.usable[:0]
 	r.s, r.now = s, now
+	r.oldestSpills = false
 	s.wakeForAvoided(now)
 	var back time.Time // the earliest end of a pause
 	var omitted []*executor
@@ -97,7 +105,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 func (r *room) add(x *executor, others *Programs) {
 	if x.usedThreads < x.threads {
 		r.of = append(r.of, space{x: x, threads: x.usedThreads, memory: x.usedMemory, scratch: x.usedScratch, maps: x.maps,
-			others: others, mapJobs: x.mapJobs()})
+			collecting: x.collecting, others: others, mapJobs: x.mapJobs()})
 	}
 }
 
@@ -167,7 +175,10 @@ func (sp *space) fits(st *stage, threads int, memory int64) bool {
 }
 
 // short reports whether the task will probably write more to scratch than is free.
-func (sp *space) short(st *stage, tk *task) bool {
+func (sp *space) short(st *stage, tk *task, memory int64) bool {
+	if need := layout.TaskScratch(tk.collected, memory); need > 0 {
+		return sp.x.scratch > 0 && need > sp.x.spare()
+	}
 	return st.usesSlot() && sp.x.scratch > 0 && sp.scratch+tk.weight > sp.x.scratch
 }
 
@@ -182,6 +193,7 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 	var best place
 	var bestSpace *space
 	bestShort := false
+	r.lackedScratch = false
 	promise := r.bestPromise(st, tk, not)
 	for i := range r.of {
 		sp := &r.of[i]
@@ -199,8 +211,12 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		if !sp.fits(st, threads, memory) {
 			continue
 		}
+		if !r.hasScratch(sp, t, st, tk, memory) {
+			r.lackedScratch = true
+			continue
+		}
 		rank := slices.Index(tk.avoid, x.on.Executor)
-		short := sp.short(st, tk)
+		short := sp.short(st, tk, memory)
 		switch {
 		case bestSpace == nil || rank < best.rank:
 		case rank > best.rank:
@@ -236,6 +252,10 @@ func (r *room) take(st *stage, task int, p place) Launch {
 	sp.threads += p.threads
 	sp.memory += p.memory
 	st.spread.add(p.x)
+	sp.collecting.add(&st.tasks[task], p.memory, +1)
+	if st.job == r.s.admission.oldest && layout.TaskScratch(st.tasks[task].collected, p.memory) > 0 {
+		r.oldestSpills = true
+	}
 	if st.usesSlot() {
 		sp.maps++
 		sp.mapJobs = append(sp.mapJobs, st.job)

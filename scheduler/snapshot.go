@@ -50,6 +50,7 @@ type StageSnapshot struct {
 // the last result of a task with a program, in the same form.
 type TaskSnapshot struct {
 	Weight    int64              `json:"w,omitempty"`
+	Collected int64              `json:"collected,omitempty"`
 	Attempts  []AttemptSnapshot  `json:"a,omitempty"`
 	Result    int                `json:"r,omitempty"`
 	Last      int                `json:"l,omitempty"`
@@ -102,7 +103,7 @@ func (s *Scheduler) Snapshot() Snapshot {
 	}
 	for _, j := range s.jobs {
 		started := JobStarted{Job: j.id, Shapes: j.shapes, Pool: j.pool, Limits: j.limits, Replicas: j.replicas,
-			Demand: j.demand, Scratch: j.estimate}
+			Demand: j.demand, Scratch: j.estimate, Collected: j.collected}
 		js := JobSnapshot{JobStarted: started, Doomed: j.doomed, Parked: j.parked, Doubts: j.doubts.clone()}
 		for _, st := range j.stages {
 			js.Stages = append(js.Stages, st.snapshot(of))
@@ -121,7 +122,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 	for i := range st.tasks {
 		t := &st.tasks[i]
 		ts := TaskSnapshot{Weight: t.weight, Result: t.committed + 1, Last: t.last + 1, Bytes: t.bytes, Failures: t.failures,
-			Delays: t.delays,
+			Delays: t.delays, Collected: t.collected,
 			Memory: t.memory, NotBefore: t.notBefore, Avoid: slices.Clone(t.avoid), Hosts: t.hosts}
 		ts.Witnesses = slices.Clone(t.witnesses)
 		ts.Deaths = t.deaths.clone()
@@ -188,7 +189,8 @@ func (r *restorer) job(js JobSnapshot) error {
 	j.doubts = js.Doubts.clone()
 	for n, ss := range js.Stages {
 		weights := lists.Of(ss.Tasks, func(t TaskSnapshot) int64 { return t.Weight })
-		started := StageStarted{Stage: model.StageID{Job: j.id, Stage: n}, Weights: weights}
+		started := StageStarted{Stage: model.StageID{Job: j.id, Stage: n}, Weights: weights,
+			Collected: lists.Of(ss.Tasks, func(t TaskSnapshot) int64 { return t.Collected })}
 		if err := r.s.Apply(time.Time{}, started); err != nil {
 			return err
 		}

@@ -83,6 +83,7 @@ type executor struct {
 	usedMemory  int64
 	usedScratch int64 // estimate of what running attempts will still write
 	maps        int   // running attempts that use a slot
+	collecting  collection
 
 	capacity   int64 // bytes of map outputs that it can hold, including those that it has
 	removes    bool  // see ExecutorUp
@@ -114,7 +115,8 @@ type job struct {
 	parked   bool     // nothing of it runs
 	doubts   Doubts   // see unreached.go
 
-	estimate int64 // of its map outputs, in bytes
+	estimate  int64 // of its map outputs, in bytes
+	collected int64 // see JobStarted
 	// Volatile; see admit.go and giveway.go.
 	deferred  bool  // it may not write to scratch in this round
 	gaveWay   bool  // it has started no attempt since it gave way
@@ -122,8 +124,9 @@ type job struct {
 	shortage  shortage
 
 	// Resources in use by its running attempts.
-	threads int
-	memory  int64
+	threads    int
+	memory     int64
+	collecting collection
 }
 
 // stage counts what its tasks wait for, which avoids loops over pairs of map and reduce tasks.
@@ -148,6 +151,7 @@ type stage struct {
 	// durations are the run times of the attempts that finished on the executor where they started, ascending.
 	durations []time.Duration
 	weight    int64 // of all tasks
+	collected int64 // the most of one task
 	// Sums over the results of a map stage: the weights of their tasks, and their bytes.
 	read, written int64
 
@@ -169,6 +173,7 @@ type stage struct {
 
 type task struct {
 	weight    int64
+	collected int64 // see StageStarted
 	attempts  []attempt
 	committed int         // number of the attempt that is the result, -1 for none
 	last      int         // with a program: the attempt that was the last result, also if it is lost; -1 for none

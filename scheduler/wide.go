@@ -5,14 +5,14 @@ import (
 	"math"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // A reduce task asks for one thread. If it has more than a thread's share of the bytes that wait, the other threads
 // would become idle before it ends. It then gets more of the free threads of its executor, with their memory. The same
 // holds for the tasks that divide a slot, so that a large one among them is not slower than it would be alone.
 
-// threadBytes is the least input for which another thread is useful: two row groups of the default size.
-const threadBytes = 32 << 20
+const threadBytes = layout.ThreadBytes
 
 // widen returns the place of a task with the threads that the later tasks of its stage do not need.
 func (r *room) widen(t *turn, st *stage, tk *task, p place, later []int) place {

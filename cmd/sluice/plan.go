@@ -131,13 +131,15 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 			return e, err
 		}
 		d.ClusterThreads, d.SlotMemory = clusterResources(executors)
-		d.Machine = largestMachine(executors)
+		d.Machine, d.Executors = largestMachine(executors), executors
 	}
 	d.Exact = exact
 	if e, err = embedded.Explain(ctx, d, j.JobSpec); err != nil {
 		return e, err
 	}
-	if text := layout.ScratchWarning(e.ShuffleBytes, e.Bands, j.Replicas, executors); text != "" {
+	need := layout.ScratchNeed{Outputs: e.ShuffleBytes, MapTasks: e.Splits.Value, Replicas: j.Replicas,
+		ReduceTask: e.Scratch.ReduceTask}
+	if text := need.Warning(executors); text != "" {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: text})
 	}
 	e.WarnOfState(coordinators)

@@ -157,7 +157,8 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.State, j.Running = model.JobRunning, now
 	return c.sched.Apply(now, scheduler.JobStarted{
 		Job: j.ID, Shapes: j.shapes, Pool: j.Spec.Pool, Replicas: j.Spec.Replicas, Demand: p.Demand, Scratch: p.Scratch,
-		Limits: scheduler.Limits{Threads: j.Spec.MaxThreads, Memory: int64(j.Spec.MaxMemory)},
+		Collected: p.Collected,
+		Limits:    scheduler.Limits{Threads: j.Spec.MaxThreads, Memory: int64(j.Spec.MaxMemory)},
 	})
 }
 
@@ -197,6 +198,7 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 	if len(j.shapes[s.Stage.Stage].Needs) > 0 {
 		for _, r := range st.Ranges {
 			started.Weights = append(started.Weights, r.Bytes)
+			started.Collected = append(started.Collected, r.Collected)
 		}
 	} else {
 		splits := j.splitTasks(s.Stage.Stage)

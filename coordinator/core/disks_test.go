@@ -29,7 +29,7 @@ func TestExecutorsOnOneDiskShareIt(t *testing.T) {
 		e.command("register b node=" + c.node)
 		e.reportDisk("a", c.free*mib, false)
 		e.reportDisk("b", c.free*mib, false)
-		got := layout.ScratchWarning(layout.Figure{Value: 1 << 30}, 0, 1, e.core.Executors())
+		got := layout.ScratchNeed{Outputs: layout.Figure{Value: 1 << 30}}.Warning(e.core.Executors())
 		if !strings.Contains(got, c.want+" are free") {
 			t.Errorf("%+v: got %q", c, got)
 		}

@@ -208,6 +208,8 @@ type JobPlanned struct {
 	Demand layout.Demand `json:"demand,omitzero"`
 	// Scratch is the estimated size of the map outputs in bytes. Coordinators of earlier versions admit every job.
 	Scratch int64 `json:"scratch,omitempty"`
+	// Collected is that of layout.Job. Releases up to 0.8.0 neither write nor read it.
+	Collected int64 `json:"collected,omitempty"`
 
 	Figures *model.PlanFigures    `json:"figures,omitempty"`
 	List    *layout.ListChange    `json:"list,omitempty"`

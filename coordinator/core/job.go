@@ -322,6 +322,7 @@ func (e Planned) handle(c *Core) {
 		List:    e.Plan.List,
 		Landing: e.Plan.Landing,
 
+		Collected:   e.Plan.Collected.Value,
 		KeyMarker:   e.Plan.KeyMarker,
 		Replacement: withoutFiles(e.Plan.Replacement),
 		Change:      prepared.change,
@@ -431,7 +432,11 @@ func (c *Core) advance(j *job) {
 	if needs := j.shapes[n].Needs; len(needs) == 0 {
 		started.Tasks = len(j.splitTasks(n))
 	} else {
-		ranges := layout.Reduce(c.reduceInput(j, n))
+		in := c.reduceInput(j, n)
+		ranges := layout.Reduce(in)
+		if !j.runsProgram(n) { // the space of a program is counted like a map output
+			layout.SetCollected(ranges, in.Buckets, new(j.confOf(needs[0])))
+		}
 		p, conf := j.partitioningOf(needs[0]), j.confOf(n)
 		if len(ranges) == 0 && (conf.KeepsSchema(&p) || j.runsProgram(n)) { // one task writes a file without rows
 			ranges = []model.ReduceRange{{Hi: uint32(p.NumBuckets())}}

@@ -198,3 +198,44 @@ func TestAJobThatKeepsLosingItsOutputsEnds(t *testing.T) {
 		t.Errorf("got the failure %v, want one that recommends replicas", f)
 	}
 }
+
+func TestTheAdviceOnAFullDiskFitsTheTask(t *testing.T) {
+	for _, c := range []struct {
+		executors []model.ExecutorID
+		reduces   bool
+		code      model.Code
+		want      string
+	}{
+		{[]model.ExecutorID{"a"}, false, model.CodeScratch, "--temp-limit), or read less input"},
+		{[]model.ExecutorID{"a", "b"}, false, model.CodeScratch, "--split-size"},
+		{[]model.ExecutorID{"a", "b"}, true, model.CodeScratch, "next to the 20 MiB of map outputs"},
+		{[]model.ExecutorID{"a", "b"}, true, "", "the output's disk, or read less input"},
+	} {
+		e := newEnv(t, Config{})
+		for _, x := range c.executors {
+			e.registerDisk(x, 1000, true)
+		}
+		e.command("submit j max-threads=1")
+		p := testPlan("j", model.PartitionValue, 1)
+		p.Conf.SortBy = []string{"k"}
+		e.handle(Planned{Job: "j", Plan: p})
+		if c.reduces {
+			e.finishMap("j")
+		}
+		for range 5 * DefaultNoExecutorGrace / time.Second {
+			for _, x := range c.executors {
+				e.handle(Received{Session: e.sessions[x],
+					Message: message.Heartbeat{Incarnation: e.incarnation(x), Scratch: message.Scratch{Free: 1000 * mib}}})
+				for _, id := range e.core.sched.Running(e.incarnation(x)) {
+					e.receive(message.AttemptFailed{Incarnation: e.incarnation(x), Attempt: id,
+						Failure: model.Failure{Reason: model.ReasonDiskFull, Code: c.code, Message: "full"}})
+				}
+			}
+			e.command("sleep 1s")
+		}
+		if f := e.statusOf("j").Failure; f == nil || !strings.Contains(f.Message, c.want) {
+			t.Errorf("%+v: got the failure %v", c, f)
+		}
+		e.checkReplay()
+	}
+}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -24,6 +25,7 @@ const maxDiskFull = 8
 type fullDisks struct {
 	since    time.Time
 	failures int
+	scratch  bool // the last one is known to be that of scratch, and not of the output
 }
 
 func (j *job) noteFailure(now time.Time, f *model.Failure) {
@@ -35,6 +37,7 @@ func (j *job) noteFailure(now time.Time, f *model.Failure) {
 		j.fullDisks.since = now
 	}
 	j.fullDisks.failures++
+	j.fullDisks.scratch = f.HasCode(model.CodeScratch)
 }
 
 // awaitsScratch reports whether other jobs will release scratch space for a job. A job keeps its map outputs until its
@@ -56,16 +59,38 @@ func (c *Core) failIfNoDiskFits(j *job) {
 	if end := j.fullDisks.since.Add(c.cfg.NoExecutorGrace); c.now.Before(end) || c.runsSince(j, end) {
 		return
 	}
-	smaller := "make the tasks smaller with --split-size"
-	switch {
-	case j.Spec.Mode == model.ModeCompact:
-		smaller = "compact fewer partitions with --where"
-	case j.failedTask != nil && j.rewrites(j.failedTask.Stage):
-		smaller = "change the rows of fewer files in one job"
-	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
-		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or %s; the last failure: %s%s",
-		smaller, j.lastFailed, c.fullDiskNote()))
+		"no disk has enough space: %s; the last failure: %s%s", c.adviceOnSpace(j), j.lastFailed, c.fullDiskNote()))
+}
+
+// adviceOnSpace returns what helps a job whose tasks find no disk with enough space.
+func (c *Core) adviceOnSpace(j *job) string {
+	more := "give the executors more (--temp-dir, --temp-limit)"
+	if c.cfg.OneProcess {
+		more = "give --temp-dir a larger disk"
+	}
+	t := j.failedTask
+	if t == nil { // a snapshot lacks it
+		return more + ", or the output's disk"
+	}
+	shape, st := j.shapes[t.Stage], j.Stages[t.Stage]
+	if !j.fullDisks.scratch && shape.Kind != model.TaskMap {
+		more += ", or the output's disk"
+	}
+	// Smaller map tasks leave the same bytes, but can spread them over more disks.
+	spreads := lists.Count(c.executorList, func(x *executor) bool { return x.alive }) > 1 && c.sched.HasScratchFor(j.ID)
+	switch fused := j.confOf(t.Stage).Execution == model.ExecutionFused; {
+	case j.Spec.Mode == model.ModeCompact:
+		return more + ", or compact fewer partitions with --where"
+	case j.rewrites(t.Stage):
+		return more + ", or change the rows of fewer files in one job"
+	case j.fullDisks.scratch && t.Task < len(st.Ranges) && st.Ranges[t.Task].Collected > 0:
+		return fmt.Sprintf("a reduce task needs about %s next to the %s of map outputs: %s",
+			model.Size(st.Ranges[t.Task].Collected), model.Size(j.scratchBytes()), more)
+	case len(shape.Needs) == 0 && !fused && (shape.Kind != model.TaskMap || spreads):
+		return more + ", or make the tasks smaller with --split-size"
+	}
+	return more + ", or read less input at a time"
 }
 
 // runsSince reports whether a job has a running attempt that had started by some time.
@@ -78,11 +103,14 @@ func (c *Core) runsSince(j *job, at time.Time) bool {
 	return false
 }
 
-// scratchWarnings returns a warning if the map outputs of a plan do not fit on the executors. The job runs all the
-// same: the size is an estimate, other jobs release space, and executors can join.
+// scratchWarnings returns a warning if a plan does not fit into the scratch space of the executors. The job runs all
+// the same: the size is an estimate, other jobs release space, and executors can join.
 func (c *Core) scratchWarnings(j *job, p *layout.Job) model.Notes {
-	bands := p.Conf.Partitioning.NumBands()
-	if w := layout.ScratchWarning(p.ScratchBytes(), bands, j.Spec.Replicas, c.Executors()); w != "" {
+	need := layout.ScratchNeed{Outputs: p.ScratchBytes(), MapTasks: int64(len(p.Splits)), Replicas: j.Spec.Replicas}
+	if p.Collected.Kind == need.Outputs.Kind { // otherwise it is only an upper bound
+		need.ReduceTask = layout.TaskScratch(p.Collected.Value, c.sched.SlotMemory())
+	}
+	if w := need.Warning(c.Executors()); w != "" {
 		return model.Notes{model.CodeScratch.Warning(w)}
 	}
 	return nil

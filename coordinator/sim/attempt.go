@@ -41,8 +41,11 @@ func (x *executor) startAttempt(m message.Assign) {
 		if !a.reads {
 			a.scratch = a.a.Spec.Split.Rows * rowBytes
 		}
-		x.used += a.scratch
 	}
+	if a.job.sorts && a.reads {
+		a.collect()
+	}
+	x.used += a.scratch
 	if a.job.runsProgram(id.Task.Stage) != (m.Assignment.Program != nil) {
 		x.w.fail("attempt %s is assigned with the program %v", id, m.Assignment.Program)
 	}
@@ -131,9 +134,8 @@ func (a *attempt) failure() *model.Failure {
 	case reads && a.job.largeSplit == id.Task.Index && a.a.Memory > 0 && a.a.Memory < x.memory && a.a.Memory < 200<<20 &&
 		w.hit(OutOfMemory, 1000):
 		return model.Failf(model.ReasonOutOfMemory, "%d bytes of memory are not enough", a.a.Memory)
-	case a.a.Spec.Kind == model.TaskMap && x.used > x.capacity &&
-		(w.profile.keepsDisks() || w.hit(DiskFull, 1000)):
-		return model.Failf(model.ReasonDiskFull, "no space left")
+	case a.scratch > 0 && x.used > x.capacity && (w.profile.keepsDisks() || w.hit(DiskFull, 1000)):
+		return model.Failf(model.ReasonDiskFull, "no space left").WithCode(model.CodeScratch)
 	case w.hit(AttemptIO, 60):
 		return model.Failf(model.ReasonIO, "input/output error")
 	}

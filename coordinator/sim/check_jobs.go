@@ -107,6 +107,9 @@ const leastDiskFull = 8
 // mayFail checks that a job fails only for a valid reason.
 func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 	faults := &c.w.result.Faults
+	if f.Reason == model.ReasonDiskFull {
+		c.foundNoSpace(id)
+	}
 	switch {
 	case c.failsByPlanOrTime(id, j, f):
 	case j.mustFail != "":

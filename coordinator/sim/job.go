@@ -48,6 +48,7 @@ type simJob struct {
 
 	misjudged int64 // the error of the estimate of its map outputs, in percent
 	expands   bool  // the second half of its splits writes twenty times their size
+	sorts     bool  // its reduce tasks collect each partition
 	begun     bool  // an attempt has started
 
 	changes   bool // see change.go
@@ -223,6 +224,10 @@ func (j *simJob) plan(id model.JobID) layout.Job {
 		p.Conf.Partitioning.Buckets = numBuckets
 	}
 	p.Conf.Partitioning = layout.WithSpread(p.Conf.Partitioning, numBuckets, 0)
+	if j.sorts {
+		p.Conf.SortBy = []string{"x"}
+		p.Collected.Value = j.largestPartition(model.ReduceRange{Hi: numBuckets}) * (100 + j.misjudged) / 100
+	}
 	j.planStages(&p)
 	for i, rows := range j.splits {
 		n := int64(len(rows))

@@ -10,13 +10,16 @@ import (
 )
 
 // In a run with tight scratch, the disks hold each job but not all of them. In half of these runs the estimates of the
-// plans are wrong, and the coordinator may change. In a run on spot machines, an executor is replaced every few
-// seconds, also after the other faults have stopped. All jobs must succeed in both. The checks are:
+// plans are wrong, and the coordinator may change. In half of them jobs sort, so that their reduce tasks need scratch
+// space, too. In a run on spot machines, an executor is replaced every few seconds, also after the other faults have
+// stopped. All jobs must succeed in both. The checks are:
 //
 //  23. With right estimates, a job that is not small begins only if all jobs that have begun fit into scratch. A small
 //     job begins while larger ones wait.
 //  24. A job gives way only to an older one, and only on small disks.
 //  25. On spot machines, which never leave in order, only a job that asks for replicas gets copies.
+//  26. With right estimates, the reduce attempts on an executor fit into its disk together. With any estimates, the
+//     oldest job does not fail for a lack of space, because it fits alone.
 
 // maySmallWait is how long a small job may wait for its first attempt. It also waits for a plan and for a thread.
 const maySmallWait = 20 * time.Second
@@ -34,11 +37,66 @@ func (w *World) newFineJob(at time.Duration, splits int) *simJob {
 	return j
 }
 
+// sortingThreadBytes is the memory of a thread that sorts: partitions of more than two rows go to scratch.
+const sortingThreadBytes = 8 * rowBytes
+
+// sortValues lets a job sort a number of partitions.
+func (j *simJob) sortValues(n int) {
+	j.spec.By, j.spec.N = nil, 0
+	j.spec.PartitionBy, j.paths = []string{"type"}, n
+	j.sorts = true
+}
+
+// largestPartition returns the bytes of the largest partition in a range.
+func (j *simJob) largestPartition(r model.ReduceRange) (most int64) {
+	sizes := map[model.PartitionKey]int64{}
+	for _, row := range slices.Concat(j.splits...) {
+		if key := j.keyOf(0, row); r.Contains(key) {
+			sizes[key] += rowBytes
+			most = max(most, sizes[key])
+		}
+	}
+	return most
+}
+
+// collect sets the scratch space of a reduce attempt that sorts, before it runs.
+func (a *attempt) collect() {
+	bytes := a.job.largestPartition(*a.a.Spec.Range)
+	if bytes <= a.a.Memory/4 {
+		return
+	}
+	a.scratch = bytes
+	a.x.w.result.Collected++
+	for _, other := range a.x.running {
+		if other.reads {
+			bytes += other.scratch
+		}
+	}
+	if a.x.w.rightEstimates && bytes > a.x.capacity {
+		a.x.w.check.fail(26, "with attempt %s, reduce attempts need %d of the %d bytes of executor %s", a.a.Attempt, bytes,
+			a.x.capacity, a.x.id)
+	}
+}
+
+// foundNoSpace checks a job that fails because of full disks.
+func (c *checker) foundNoSpace(id model.JobID) {
+	if c.w.profile.enabled[TightScratch] && !c.hasOlder(id) {
+		c.fail(26, "job %s fails for a lack of scratch space, but it is the oldest and fits alone", id)
+	}
+}
+
+// hasOlder reports whether a job runs that was planned before another one.
+func (c *checker) hasOlder(id model.JobID) bool {
+	older := c.planOrder[:slices.Index(c.planOrder, id)]
+	return slices.ContainsFunc(older, func(o model.JobID) bool { return c.job(o).rank == rankRunning })
+}
+
 func (w *World) setUpTightScratch() {
 	w.count(TightScratch)
 	w.rightEstimates = w.rng.chance(500)
 	w.profile.enabled[EarlierVersion] = w.rightEstimates && w.rng.chance(300)
-	var largest int64
+	sorts := w.rng.chance(500)
+	var largest, partition int64
 	for range w.rng.between(3, 4) {
 		j := w.newFineJob(w.rng.span(2*time.Second, 5*time.Second), w.rng.between(8, 16))
 		if !w.rightEstimates {
@@ -46,12 +104,19 @@ func (w *World) setUpTightScratch() {
 			j.expands = w.rng.chance(700)
 			j.demand.PerByte = 0
 		}
+		if sorts && w.rng.chance(800) {
+			j.sortValues(w.rng.between(1, 4))
+			partition = max(partition, j.largestPartition(model.ReduceRange{Hi: numBuckets}))
+		}
 		largest = max(largest, j.inputBytes())
 	}
-	n := int64(w.rng.between(2, 4))
-	each := largest*int64(w.rng.between(100, 160))/100/n + 4*rowBytes
+	n := int64(w.rng.between(1, 4))
+	each := largest*int64(w.rng.between(100, 160))/100/n + partition + 4*rowBytes
 	for range n {
 		w.newUniformExecutor(w.rng.between(1, 4), each)
+		if x := w.executors[len(w.executors)-1]; sorts {
+			x.memory = int64(x.threads) * sortingThreadBytes
+		}
 	}
 	small := w.newFineJob(12*time.Second, 1)
 	if !w.rightEstimates {
@@ -61,6 +126,9 @@ func (w *World) setUpTightScratch() {
 		return
 	}
 	small.spec.Pool = "small"
+	if n == 1 { // it can wait that long for the only slot
+		return
+	}
 	w.after(12*time.Second+maySmallWait, func() {
 		if !small.begun {
 			w.check.fail(23, "the small job has not begun after %v", maySmallWait)
@@ -130,8 +198,7 @@ func (c *checker) admitted(id model.JobID) {
 // gaveWay checks outputs that a job has released.
 func (c *checker) gaveWay(l *core.OutputsLost) {
 	id := l.Attempts[0].Task.Job
-	older := c.planOrder[:slices.Index(c.planOrder, id)]
-	if !c.w.smallDisks() || !slices.ContainsFunc(older, func(o model.JobID) bool { return c.job(o).rank == rankRunning }) {
+	if !c.w.smallDisks() || !c.hasOlder(id) {
 		c.fail(24, "job %s gives way, but no older job can lack scratch space", id)
 	}
 	c.w.result.GaveWay++

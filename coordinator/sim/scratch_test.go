@@ -12,6 +12,9 @@ func TestJobsThatEachFitAllSucceed(t *testing.T) {
 	if r.Succeeded != r.Jobs || (r.GaveWay == 0 && slowdown == 1) {
 		t.Errorf("%d of %d jobs succeeded, and %d gave way: want all, and some", r.Succeeded, r.Jobs, r.GaveWay)
 	}
+	if r.Collected == 0 {
+		t.Error("no reduce attempt has needed scratch space")
+	}
 }
 
 func TestJobsEndOnSpotMachines(t *testing.T) {

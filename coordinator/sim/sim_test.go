@@ -119,6 +119,7 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 		sum.Followed += r.Followed
 		sum.Unread += r.Unread
 		sum.GaveWay += r.GaveWay
+		sum.Collected += r.Collected
 		sum.Stopped += r.Stopped
 	}
 	t.Logf("%d jobs, %d succeeded, %d outputs lost, %d sources followed, %d attempts failed to read, %d stopped",

@@ -43,6 +43,7 @@ type Result struct {
 	// Stopped the attempts that the coordinator has stopped because of a bad executor or to make room.
 	Followed, Unread, Stopped int
 	Kills                     int // executors that tasks have killed
+	Collected                 int // reduce attempts that have needed scratch space
 	GaveWay                   int // jobs that have released their map outputs
 }
 

@@ -82,7 +82,7 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 	if p, ok := errors.AsType[*parallel.PanicError](err); ok {
 		env.Log.Error("attempt panicked", "attempt", a.Attempt.String(), "panic", p.Value, "stack", string(p.Stack))
 	}
-	return model.AttemptResult{}, classify(ctx, a.Attempt, err)
+	return model.AttemptResult{}, classify(ctx, a.Attempt, env.ScratchDir, err)
 }
 
 // attempt is one assignment and its environment.

@@ -27,6 +27,8 @@ const (
 	AllAdmitted Bug = "all admitted"
 	// NobodyGivesWay keeps the map outputs of all jobs while the oldest one finds no scratch space.
 	NobodyGivesWay Bug = "nobody gives way"
+	// ReducersUnlimited starts reduce tasks without regard to their scratch space.
+	ReducersUnlimited Bug = "reducers unlimited"
 	// ZombieAccepted accepts reports of lost incarnations.
 	ZombieAccepted Bug = "zombie accepted"
 	// LeaseNeverExpires never declares a silent executor lost.
@@ -68,7 +70,7 @@ const (
 // Bugs has all of them.
 var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpires, OldAttemptRead,
 	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored,
-	AllAdmitted, NobodyGivesWay,
+	AllAdmitted, NobodyGivesWay, ReducersUnlimited,
 	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside,
 	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
 	PlansUnlimited, WaitingPlanHoldsUp, PlanDeathsIgnored, PlanNotAlone, HandoverCounts, TimeoutFromPlan,

@@ -2,7 +2,6 @@ package layout
 
 import (
 	"math"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -79,14 +78,4 @@ func TestNoTaskDividesABand(t *testing.T) {
 			t.Fatalf("the tasks have %d rows of %d", rows, p.NumBuckets())
 		}
 	})
-}
-
-func TestScratchMustHoldABandForEachSlot(t *testing.T) {
-	outputs, executors := Figure{Value: 100 << 30}, []model.ExecutorStatus{{ScratchFree: 103 << 30, Slots: 4}}
-	if got := ScratchWarning(outputs, 0, 1, executors); got != "" {
-		t.Errorf("without bands: %s", got)
-	}
-	if got := ScratchWarning(outputs, 100, 1, executors); !strings.Contains(got, "reduce tasks up to 4") {
-		t.Errorf("got %q, want a warning of 4 GiB for reduce tasks", got)
-	}
 }

@@ -103,6 +103,7 @@ type Explanation struct {
 	Partitions   Figure          `json:"partitions"` // different directories, or numbers
 	WriteTasks   Figure          `json:"write_tasks"`
 	ShuffleBytes Figure          `json:"shuffle_bytes"`
+	Scratch      Scratch         `json:"scratch,omitzero"`
 	FilesOut     Figure          `json:"files_out"`
 	BytesOut     Figure          `json:"bytes_out"`
 	FileBytes    Figure          `json:"average_file_bytes"`

@@ -33,6 +33,8 @@ type Job struct {
 	InputBytes int64
 	// Demand lets the scheduler start a task with less memory than that of a whole slot.
 	Demand Demand
+	// Collected estimates the largest model.ReduceRange.Collected.
+	Collected Figure
 	// Skipped are files that cannot be read. InputFiles does not include them.
 	Skipped []model.BadFile
 	// LaterFiles is the number of files that a compaction, or a job with --keep-options, leaves to the next job.

@@ -200,7 +200,10 @@ func (o Options) open() (*embedded, error) {
 }
 
 // close removes the scratch data of the job, unless keep has released it.
-func (e *embedded) close() error { return errors.Join(e.stores.Close(), e.space.Close()) }
+func (e *embedded) close() error {
+	e.o.Logger.Debug("scratch space is released", "peak_bytes", e.space.Peak())
+	return errors.Join(e.stores.Close(), e.space.Close())
+}
 
 // keep releases the scratch data without removing it, for a process that resumes the job.
 func (e *embedded) keep() error {

@@ -64,6 +64,9 @@ func addPlan(sum, next *layout.Explanation) {
 	addFigure(&sum.Splits, next.Splits)
 	addFigure(&sum.WriteTasks, next.WriteTasks)
 	addFigure(&sum.ShuffleBytes, next.ShuffleBytes)
+	if next.Scratch.Peak.Value > sum.Scratch.Peak.Value { // the jobs run one after the other
+		sum.Scratch = next.Scratch
+	}
 	addFigure(&sum.FilesOut, next.FilesOut)
 	addFigure(&sum.BytesOut, next.BytesOut)
 	if next.LargestSplit.Value > sum.LargestSplit.Value {

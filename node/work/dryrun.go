@@ -24,8 +24,10 @@ type DryRun struct {
 	ClusterThreads int
 	// SlotMemory is the least memory of a slot of that cluster; 0 if it is not known.
 	SlotMemory int64
-	Slots      int // 0 unless the user has chosen them
-	TempDirs   []string
+	// Executors are those of that cluster.
+	Executors []model.ExecutorStatus
+	Slots     int // 0 unless the user has chosen them
+	TempDirs  []string
 	// AnyOutput shows a job that needs an empty directory as if it had one. Exact counts the rows of each partition.
 	AnyOutput, Exact bool
 }
@@ -40,7 +42,7 @@ func (d DryRun) prepare(ctx context.Context, s plan.Site, spec model.JobSpec,
 	}
 	return plan.Prepare(ctx, spec, plan.Request{Site: s, ID: "plan", UUID: uuid.Nil.String(),
 		Slots: max(d.Slots, 1), SlotMemory: d.SlotMemory, ClusterThreads: d.ClusterThreads,
-		AnyOutput: d.AnyOutput, Compaction: c,
+		AnyOutput: d.AnyOutput, Compaction: c, MeanExecutor: d.meanExecutor(),
 		Search: func(fsys vfs.FS) (losers.Options, func() error) { return dryRunSearch(fsys, d.Memory, d.TempDirs...) }})
 }
 

@@ -19,6 +19,8 @@ type Result struct {
 	Losing, Watched []layout.OldFile
 	Keys            *layout.KeyRange
 	Supersedes      bool
+	// KeyBytes is the size of the files with the keys that did not fit into the memory of this process.
+	KeyBytes int64
 	// Empty is set if no plain file remains.
 	Empty *EmptyFile
 	// Table is the table of the survey, with the files that the search has read; nil for plain files.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -44,6 +45,8 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 	}
 	o, cleanup := acquire(fsys)
 	defer func() { err = errors.Join(err, cleanup()) }()
+	o.Written = new(atomic.Int64)
+	defer func() { p.result.KeyBytes = o.Written.Load() }()
 	p.Options, p.result.Change = o, &layout.Change{}
 	if s.Job.InPlace() {
 		return &p.result, p.inPlace(ctx)

@@ -10,6 +10,7 @@ package losers
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -39,6 +40,8 @@ type Options struct {
 	LossBytes int64
 	// Area may be nil. A search that does not fit into the memory then fails.
 	Area Area
+	// Written, if set, counts the bytes that this process writes to the Area.
+	Written *atomic.Int64
 
 	// The following fields are for tests. 0 selects the default.
 	localBytes  int64  // replaces inspect.LocalBytes

@@ -48,7 +48,7 @@ func Begin(o Options, k Key, r Rule) *Search {
 	if r == Listed {
 		k.NewestBy = nil
 	}
-	return &Search{o: o.withDefaults(), key: k, rule: r, store: &store{area: o.Area},
+	return &Search{o: o.withDefaults(), key: k, rule: r, store: &store{area: o.Area, written: o.Written},
 		versions: make([]Texts, len(k.NewestBy))}
 }
 

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"unicode/utf8"
 
@@ -44,7 +45,8 @@ type parcel struct {
 
 // store reads and writes the files of a search. Its methods may be called concurrently.
 type store struct {
-	area Area
+	area    Area
+	written *atomic.Int64 // see Options; may be nil
 
 	mu      sync.Mutex // guards created
 	created []string
@@ -169,6 +171,9 @@ func (p *packer) create() (err error) {
 func (p *packer) finish() (parcel, error) {
 	if p.file != nil {
 		p.err = cmp.Or(p.err, p.buffer.Flush(), p.file.Close())
+		if p.store.written != nil {
+			p.store.written.Add(p.parcel.Bytes)
+		}
 	}
 	switch {
 	case p.err == nil || p.place.Dir == "":

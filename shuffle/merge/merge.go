@@ -3,8 +3,8 @@
 // Pieces whose sort keys do not overlap stay unchanged and follow each other. Rows of overlapping pieces are decoded
 // and sorted: first the keys, then every leaf, one after another. Overlapping pieces form sequences of pieces that do
 // not overlap, and only one piece of each sequence is in memory, so the memory does not depend on their total size. If
-// there are more sequences than memory allows, some of them are merged into a file first. If there is memory to spare,
-// several new pieces are made side by side.
+// there are more sequences than memory allows, some of them are merged to the disk first, from which they are removed
+// while they are read again. If there is memory to spare, several new pieces are made side by side.
 //
 // The same method separates the values of a shared partition: its pieces are sorted by the path of the value.
 package merge
@@ -23,6 +23,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/order"
+	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -32,7 +33,8 @@ type Piece struct {
 	Rows int64
 	// Bytes estimates the size of the decoded piece.
 	Bytes int64
-	// Load returns the piece and the function that releases it. A merge makes one of these calls at a time.
+	// Load returns the piece and the function that releases it. A merge makes one of these calls at a time, and
+	// loads each piece once.
 	Load func() (*block.Piece, func(), error)
 
 	at int // index among the pieces of Merge
@@ -92,7 +94,7 @@ type Merger struct {
 	leaves  []leaf
 	loading sync.Mutex // held during Piece.Load and the release of its result
 	crew    *parallel.Crew
-	Spills  int   // merges into a file
+	Spills  int   // merges to the disk
 	merged  int64 // rows that were sorted
 	rounds  int   // in which they were sorted
 
@@ -187,12 +189,9 @@ func (m *Merger) stretch(ctx context.Context, pieces []Piece, emit Emit) (err er
 		most = max(most, pieces[i].Bytes)
 	}
 	chains := m.chains(pieces)
-	var files []*scratch
-	defer func() {
-		for _, f := range files {
-			err = errors.Join(err, f.remove())
-		}
-	}()
+	spool := &store.Spool{FS: m.FS, Dir: m.Dir, Attempt: m.Attempt, NextFile: m.NextFile,
+		FileBytes: SpoolFileBytes(m.MemoryBytes)}
+	defer func() { err = errors.Join(err, spool.Clear()) }()
 	at := int(max(m.MemoryBytes/most, 2))
 	m.ahead = Rows(pieces)/int64(len(pieces)) < leastPartRows*int64(min(at/2, len(chains)))
 	if m.ahead {
@@ -201,14 +200,11 @@ func (m *Merger) stretch(ctx context.Context, pieces []Piece, emit Emit) (err er
 	for len(chains) > at {
 		m.Block.Buffers.Shrink(m.MemoryBytes) // memory is short, and decoded pieces are on the heap
 		first, n := shortest(chains, min(at, len(chains)-at+1))
-		f, err := m.spill(ctx, chains[first:first+n], most)
-		if f != nil {
-			files = append(files, f)
-		}
+		merged, err := m.spill(ctx, spool, chains[first:first+n], most)
 		if err != nil {
 			return err
 		}
-		chains = slices.Replace(chains, first, first+n, f.pieces)
+		chains = slices.Replace(chains, first, first+n, merged)
 	}
 	return m.run(ctx, chains, true, m.PieceRows, emit)
 }

@@ -1,85 +1,65 @@
 package merge
 
 import (
+	"bytes"
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/store"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// scratch is a file of sorted pieces.
-type scratch struct {
-	fs     vfs.FS
-	seg    model.Segment
-	reader *store.Reader
-	pieces []Piece
-}
+// SpoolFileBytes returns store.Spool.FileBytes for the pieces of a merge with some memory. A merge reads a file of each
+// of about 32 sequences, so the parts of them that it has read take about as much as that memory.
+func SpoolFileBytes(memory int64) int64 { return memory / 16 }
 
-// spill merges sequences into a file, and returns it as one sequence. The decoded size of each piece is about bytes. If
-// a file is returned, it must be removed, also after an error.
-func (m *Merger) spill(ctx context.Context, chains [][]Piece, bytes int64) (_ *scratch, err error) {
+// spill merges sequences into one on the disk. The decoded size of each piece is about bytes.
+func (m *Merger) spill(ctx context.Context, to *store.Spool, chains [][]Piece, bytes int64) ([]Piece, error) {
 	m.Spills++
-	w, err := store.NewWriter(m.FS, m.Dir, m.Attempt, m.NextFile())
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, w.Abort())
-		}
-	}()
 	rows, all := int64(0), int64(1)
 	for _, c := range chains {
 		rows, all = rows+Rows(c), all+Bytes(c)
 	}
 	pieceRows := int64(max(float64(rows)*float64(bytes)/float64(all), 1))
-	var buf []byte
-	var decoded []int64
-	err = m.run(ctx, chains, false, pieceRows, func(_ string, p *block.Piece, release func()) (err error) {
+	var pieces []Piece
+	err := m.run(ctx, chains, false, pieceRows, func(_ string, b *block.Piece, release func()) error {
 		defer release()
-		decoded = append(decoded, DecodedPiece(p))
-		if buf, err = block.AppendPiece(buf[:0], p); err != nil {
-			return err
-		}
-		return w.Append(model.PartitionKey{}, buf, p.Rows, p.Span)
+		p, err := Store(to, b, m.Leaves, m.Attempt)
+		p.Bytes += KeyMemory(p.Rows, m.KeyBytes)
+		pieces = append(pieces, p)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	f := &scratch{fs: m.FS}
-	if f.seg, err = w.Seal(); err != nil {
-		return nil, err
-	}
-	if f.reader, err = store.Open(m.FS, f.seg); err != nil {
-		return f, err
-	}
-	for i, e := range f.reader.Entries() {
-		p := Stored(f.reader, e, decoded[i], m.Leaves, fmt.Sprintf("scratch of attempt %s", m.Attempt))
-		p.Bytes += KeyMemory(p.Rows, m.KeyBytes)
-		f.pieces = append(f.pieces, p)
-	}
-	return f, nil
+	return pieces, to.Flush()
 }
 
-// Stored returns a piece in a file. decoded is its Bytes, and what describes the piece in errors.
-func Stored(r *store.Reader, e store.Entry, decoded int64, leaves []*schema.Column, what string) Piece {
-	return Piece{Span: *e.Span, Rows: e.Rows, Bytes: decoded, Load: func() (*block.Piece, func(), error) {
-		data, err := r.Read(e, nil)
+// Store appends a sorted piece to a spool. The result can be loaded once, after the spool is flushed. from is the
+// attempt that has made the piece.
+func Store(s *store.Spool, b *block.Piece, leaves []*schema.Column, from model.AttemptID) (Piece, error) {
+	parts, crc, err := b.Parts(nil)
+	if err != nil {
+		return Piece{}, err
+	}
+	at, err := s.Append(parts, crc)
+	load := func() (*block.Piece, func(), error) {
+		data, err := s.Take(at, nil)
 		if err != nil {
 			return nil, nil, err
 		}
 		p, err := block.DecodePiece(leaves, data)
 		if err != nil {
-			return nil, nil, model.Failf(model.ReasonCorruption, "%s: %w", what, err)
+			return nil, nil, model.Failf(model.ReasonCorruption, "scratch of attempt %s, from attempt %s: %w", s.Attempt,
+				from, err)
 		}
 		return p, func() {}, nil
-	}}
+	}
+	span := order.Span{Min: bytes.Clone(b.Span.Min), Max: bytes.Clone(b.Span.Max)}
+	return Piece{Span: span, Rows: b.Rows, Bytes: DecodedPiece(b), Load: load}, err
 }
 
 // Decoded estimates the decoded size of a piece by its stored size and its block.Piece.ExpandedSize.
@@ -94,12 +74,3 @@ func DecodedPiece(p *block.Piece) int64 { return Decoded(p.Size(), p.ExpandedSiz
 // KeyMemory estimates what the long keys of some rows add to Decoded while the rows are sorted; keyBytes is that of
 // model.Writing. A key is in memory as a decoded value, as a sort key, and as a collected value.
 func KeyMemory(rows, keyBytes int64) int64 { return 3 * rows * keyBytes }
-
-// remove closes and deletes the file. If that fails, the file is removed with the attempt's directory.
-func (f *scratch) remove() error {
-	var err error
-	if f.reader != nil {
-		err = f.reader.Close()
-	}
-	return errors.Join(err, store.Remove(f.fs, f.seg))
-}

@@ -2,12 +2,10 @@ package read
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -25,7 +23,7 @@ import (
 //
 // It collects pieces as long as they fit into memory. Such a run becomes new pieces for each partition, which go to a
 // file unless the run is the whole band. So each row is written to scratch at most once, whatever the size of the band,
-// and the rows of a partition keep the order of the input.
+// and the rows of a partition keep the order of the input. The files go while the partitions are written.
 type band struct {
 	r         *reader
 	separator *arrange.Arranger
@@ -35,7 +33,9 @@ type band struct {
 	run   []sink.Piece
 	bytes int64 // the memory that separating them takes
 	made  []separated
-	files []*file
+	spool *store.Spool
+	// spilled reports that pieces of the current band are in the spool.
+	spilled bool
 }
 
 // separated is a piece of one partition, in memory or in a file.
@@ -43,8 +43,7 @@ type separated struct {
 	key         model.PartitionKey
 	rows, bytes int64
 	piece       *block.Piece // nil if it is in a file, or was passed on
-	file        *file
-	entry       *store.Entry
+	spooled     store.Spooled
 }
 
 const (
@@ -57,7 +56,7 @@ const (
 
 func newBand(r *reader, out *schema.Schema, o block.Options) (*band, error) {
 	separator, err := arrange.NewSeparator(r.Conf, out, o)
-	return &band{r: r, separator: separator, labels: newLabels(r.Conf.Partitioning.Band)}, err
+	return &band{r: r, separator: separator, labels: newLabels(r.Conf.Partitioning.Band), spool: r.newSpool()}, err
 }
 
 func (b *band) any() bool { return len(b.run) > 0 }
@@ -115,24 +114,29 @@ func (b *band) endRun(crew *parallel.Crew, spills bool) error {
 	return nil
 }
 
-// spill moves pieces to a file.
+// spill moves pieces to files.
 func (b *band) spill(made []separated) error {
-	f, err := b.r.spill(lists.Of(made, func(s separated) *block.Piece { return s.piece }))
-	if err != nil {
-		return err
-	}
-	b.files = append(b.files, f)
+	b.spilled = true
+	b.r.counters.spills++
 	for i := range made {
-		b.separator.Recycle(made[i].piece)
-		made[i].piece = nil
-		made[i].file, made[i].entry = f, &f.reader.Entries()[i]
+		s := &made[i]
+		parts, crc, err := s.piece.Parts(nil)
+		if err != nil {
+			return err
+		}
+		if s.spooled, err = b.spool.Append(parts, crc); err != nil {
+			return err
+		}
+		b.r.counters.spilledBytes += s.spooled.Length
+		b.separator.Recycle(s.piece)
+		s.piece = nil
 	}
-	return nil
+	return b.spool.Flush()
 }
 
 // flush passes all partitions on, in their order.
 func (b *band) flush(ctx context.Context, crew *parallel.Crew) error {
-	if err := b.endRun(crew, len(b.files) > 0); err != nil {
+	if err := b.endRun(crew, b.spilled); err != nil {
 		return err
 	}
 	slices.SortStableFunc(b.made, func(x, y separated) int { return x.key.Compare(y.key) })
@@ -191,22 +195,19 @@ func (b *band) joinSmall() {
 func (b *band) load(s *separated) (*fetched, error) {
 	r := b.r
 	p := &fetched{key: s.key, Piece: sink.Piece{Piece: s.piece, From: r.Attempt}}
-	if s.file == nil {
+	if s.piece != nil {
 		s.piece = nil
 		p.Release = func() { b.separator.Recycle(p.Piece.Piece) }
 		return p, nil
 	}
-	buf := r.Buffers.Get(int(s.entry.Length))
+	buf := r.Buffers.Get(int(s.spooled.Length))
 	p.Release = func() {
 		r.Buffers.Put(buf)
 		buf = nil
 	}
-	data, err := s.file.reader.Read(*s.entry, buf)
-	if errors.Is(err, store.ErrCorrupt) { // the bytes can be wrong in memory and right on the disk
-		data, err = s.file.reader.Read(*s.entry, buf)
-	}
+	data, err := b.spool.Take(s.spooled, buf)
 	if err == nil {
-		if p.Piece.Piece, err = block.DecodeVerified(r.leaves, data, s.entry.CRC); err == nil {
+		if p.Piece.Piece, err = block.DecodeVerified(r.leaves, data, s.spooled.CRC); err == nil {
 			return p, nil
 		}
 		err = model.Failf(model.ReasonCorruption, "scratch of attempt %s: partition %s: %w", r.Attempt, s.key, err)
@@ -230,7 +231,6 @@ func (b *band) clear() error {
 			b.separator.Recycle(s.piece)
 		}
 	}
-	files := b.files
-	b.made, b.files = nil, nil
-	return removeFiles(b.r.FS, files)
+	b.made, b.spilled = nil, false
+	return b.spool.Clear()
 }

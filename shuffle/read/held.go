@@ -1,8 +1,6 @@
 package read
 
 import (
-	"fmt"
-
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/model"
@@ -10,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/merge"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
+	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // held collects the sorted pieces of one partition until all have arrived: in memory, and beyond a limit in files.
@@ -20,11 +19,15 @@ type held struct {
 	key    model.PartitionKey
 	memory []sink.Piece
 	bytes  int64 // of them
-	files  []*file
+	spool  *store.Spool
 	filed  []merge.Piece
 }
 
-func (h *held) any() bool { return len(h.memory)+len(h.files) > 0 }
+func (r *reader) newHeld(leaves []*schema.Column) *held {
+	return &held{r: r, leaves: leaves, spool: r.newSpool()}
+}
+
+func (h *held) any() bool { return len(h.memory)+len(h.filed) > 0 }
 
 // add adds a piece and owns it. All pieces must belong to one partition.
 func (h *held) add(p *fetched) error {
@@ -37,22 +40,25 @@ func (h *held) add(p *fetched) error {
 	return h.spill()
 }
 
-// spill writes the pieces in memory to a file.
+// spill writes the pieces in memory to files. A pass of a merge reads only some of the sorted runs, and can remove only
+// the files that no other run has a part in.
 func (h *held) spill() error {
-	f, err := h.r.spill(blocksOf(h.memory))
-	if err != nil {
-		return err
+	for i, p := range h.memory {
+		if i > 0 && !h.memory[i-1].Span.Before(*p.Span) {
+			if err := h.spool.Divide(); err != nil {
+				return err
+			}
+		}
+		filed, err := merge.Store(h.spool, p.Piece, h.leaves, p.From)
+		if err != nil {
+			return err
+		}
+		h.filed = append(h.filed, filed)
 	}
-	h.files = append(h.files, f)
-	for i, e := range f.reader.Entries() {
-		decoded := merge.DecodedPiece(h.memory[i].Piece)
-		h.memory[i].Release()
-		h.filed = append(h.filed,
-			merge.Stored(f.reader, e, decoded, h.leaves,
-				fmt.Sprintf("scratch of attempt %s, from map output %s", h.r.Attempt, h.memory[i].From)))
-	}
-	h.memory, h.bytes = nil, 0
-	return nil
+	h.r.counters.spills++
+	h.r.counters.spilledBytes += h.bytes
+	h.release()
+	return h.spool.Flush()
 }
 
 // pieces returns all pieces in the order of their arrival.
@@ -70,17 +76,19 @@ func (h *held) pieces() []merge.Piece {
 	return pieces
 }
 
-// clear releases all pieces.
-func (h *held) clear() error {
+// release releases the pieces in memory.
+func (h *held) release() {
 	for _, p := range h.memory {
 		if p.Release != nil {
 			p.Release()
 		}
 	}
-	files := h.files
-	h.memory = nil
+	h.memory, h.bytes = nil, 0
+}
+
+// clear releases all pieces.
+func (h *held) clear() error {
+	h.release()
 	h.filed = nil
-	h.files = nil
-	h.bytes = 0
-	return removeFiles(h.r.FS, files)
+	return h.spool.Clear()
 }

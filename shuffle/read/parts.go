@@ -33,7 +33,7 @@ type bucket struct {
 	key       model.PartitionKey
 	pieces    []sink.Piece
 	bytes     int64 // of the decoded pieces
-	runs      held
+	runs      *held
 	merger    *merge.Merger
 
 	// left has the number of rows of the current partition that the sink does not have yet; 0 if it is unknown.
@@ -45,7 +45,7 @@ func newBucket(r *reader, out *schema.Schema, c merge.Config) (*bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bucket{r: r, arranger: a, pieceRows: a.PieceRows, runs: held{r: r, leaves: r.leaves}, merger: merge.New(c)}
+	b := &bucket{r: r, arranger: a, pieceRows: a.PieceRows, runs: r.newHeld(r.leaves), merger: merge.New(c)}
 	if p := &r.Conf.Partitioning; p.PartitionOf(r.Range.Lo) == p.PartitionOf(r.Range.Hi-1) {
 		b.left = r.Range.Rows
 	}

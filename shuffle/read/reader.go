@@ -81,9 +81,9 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 		Threads:       c.Threads,
 		MaxPieceBytes: resources.MaxPieceBytes(&c.Conf, r.limit(resources.Whole)),
 		MemoryBytes:   r.limit(resources.Merges), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
-		NextFile: func() int { r.files++; return r.files - 1 },
+		NextFile: r.nextFile,
 	}
-	r.shared = &held{r: r, leaves: r.sharing}
+	r.shared = r.newHeld(r.sharing)
 	if c.Conf.Partitioning.Parts > 0 {
 		if r.bucket, err = newBucket(r, out, conf); err != nil {
 			return nil, err
@@ -97,7 +97,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	if c.Conf.SortsRuns() {
 		r.sorter = merge.New(conf)
 		r.keys = keyReader{leaves: r.leaves, keyer: keyer}
-		r.value = &held{r: r, leaves: r.leaves}
+		r.value = r.newHeld(r.leaves)
 	}
 	conf.Leaves = r.sharing
 	conf.Keyer = behind

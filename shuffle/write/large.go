@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -29,14 +28,15 @@ func (d *bucketWriter) isLarge(id uint32) bool {
 func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32, spillReader *spills) (err error) {
 	for d.arrangers.Get() != nil { // the merge needs their memory
 	}
-	sorted := &sortedFile{bucketWriter: d}
-	defer func() { err = errors.Join(err, sorted.close()) }()
+	spool := &store.Spool{FS: d.FS, Dir: d.Dir, Attempt: d.Attempt, NextFile: d.nextFile,
+		FileBytes: merge.SpoolFileBytes(d.mergeBytes())}
+	defer func() { err = errors.Join(err, spool.Clear()) }()
 	a, err := arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
 	if err != nil {
 		return err
 	}
 	key := d.key(id)
-	var pieces []merge.Piece
+	var pieces, stored []merge.Piece
 	for _, load := range d.pieceLoaders(id, spillReader) {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -51,15 +51,14 @@ func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32
 		} else if err == nil {
 			decoded := merge.DecodedPiece(p) + merge.KeyMemory(p.Rows, d.Conf.KeyBytes)
 			a.PieceRows = max(p.Rows*d.mergeBytes()/mergedRuns/decoded, 1)
-			err = sorted.add(crew, a, key.Bucket, p)
+			stored, err = d.appendSorted(crew, a, spool, stored, key.Bucket, p)
 		}
 		release()
 		if err != nil {
 			return err
 		}
 	}
-	stored, err := sorted.pieces()
-	if err != nil {
+	if err := spool.Flush(); err != nil {
 		return err
 	}
 	pieces = append(pieces, stored...)
@@ -70,68 +69,21 @@ func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32
 	})
 }
 
-// sortedFile is a scratch file with pieces that were sorted one by one.
-type sortedFile struct {
-	*bucketWriter
-	w       *store.Writer // nil before the first piece
-	buf     []byte
-	decoded []int64 // size of each piece
-	seg     model.Segment
-	reader  *store.Reader
-}
-
-// add sorts a piece and writes it.
-func (f *sortedFile) add(crew *parallel.Crew, a *arrange.Arranger, bucket uint32, p *block.Piece) (err error) {
-	if f.w == nil {
-		if f.w, err = store.NewWriter(f.FS, f.Dir, f.Attempt, f.nextFile()); err != nil {
-			return err
+// appendSorted sorts a piece, writes it to a spool, and appends its new pieces to stored.
+func (d *bucketWriter) appendSorted(crew *parallel.Crew, a *arrange.Arranger, spool *store.Spool, stored []merge.Piece,
+	bucket uint32, p *block.Piece) ([]merge.Piece, error) {
+	sorted, err := a.Arrange(crew, bucket, []*block.Piece{p})
+	leaves := parquet.Leaves(d.out)
+	for _, b := range sorted {
+		if err == nil {
+			var piece merge.Piece
+			piece, err = merge.Store(spool, b, leaves, d.Attempt)
+			stored = append(stored, piece)
 		}
+		a.Recycle(b)
 	}
-	pieces, err := a.Arrange(crew, bucket, []*block.Piece{p})
-	for _, p := range pieces {
-		if f.buf, err = block.AppendPiece(f.buf[:0], p); err == nil {
-			err = f.w.Append(model.PartitionKey{}, f.buf, p.Rows, p.Span)
-		}
-		f.decoded = append(f.decoded, merge.DecodedPiece(p))
-		a.Recycle(p)
-		if err != nil {
-			return err
-		}
-	}
-	return err
-}
-
-// pieces completes the file and returns its pieces.
-func (f *sortedFile) pieces() (pieces []merge.Piece, err error) {
-	if f.w == nil {
-		return nil, nil
-	}
-	w := f.w
-	f.w = nil
-	if f.seg, err = w.Seal(); err != nil {
-		return nil, errors.Join(err, w.Abort())
-	}
-	if f.reader, err = store.Open(f.FS, f.seg); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	for i, e := range f.reader.Entries() {
-		pieces = append(pieces,
-			merge.Stored(f.reader, e, f.decoded[i], parquet.Leaves(f.out), fmt.Sprintf("scratch of attempt %s", f.Attempt)))
-	}
-	return pieces, nil
-}
-
-// close removes the file.
-func (f *sortedFile) close() error {
-	var errs []error
-	if f.w != nil {
-		errs = append(errs, f.w.Abort())
-	}
-	if f.reader != nil {
-		errs = append(errs, f.reader.Close())
-	}
-	if f.seg.DataPath != "" {
-		errs = append(errs, store.Remove(f.FS, f.seg))
-	}
-	return errors.Join(errs...)
+	return stored, spool.Divide()
 }

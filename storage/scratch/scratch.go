@@ -87,6 +87,7 @@ type Space struct {
 	adopted  []*run     // run directories of dead processes
 	files    map[string]*file
 	used     map[*run]int64
+	peak     int64
 	reserved map[*Reservation]bool
 }
 
@@ -249,6 +250,9 @@ func (s *Space) resize(path string, size int64) error {
 		}
 	}
 	s.used[f.of] += grows
+	if grows > 0 {
+		s.peak = max(s.peak, s.usedOnAll())
+	}
 	f.size = max(size, 0)
 	if size < 0 {
 		delete(s.files, path)
@@ -257,9 +261,21 @@ func (s *Space) resize(path string, size int64) error {
 }
 
 // Used returns the total size of the files in the scratch directories of this process.
-func (s *Space) Used() (n int64) {
+func (s *Space) Used() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.usedOnAll()
+}
+
+// Peak returns the highest value of Used after a write.
+func (s *Space) Peak() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.peak
+}
+
+// usedOnAll must be called with mu held.
+func (s *Space) usedOnAll() (n int64) {
 	for _, used := range s.used {
 		n += used
 	}

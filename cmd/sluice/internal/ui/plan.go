@@ -76,6 +76,13 @@ func (p *printer) estimates(e layout.Explanation) {
 	}
 	figure("partitions", e.Partitions, Count, "")
 	figure("shuffled bytes", e.ShuffleBytes, Size, "")
+	if s := e.Scratch; s.Peak.Value > 0 {
+		note = ""
+		if s.ReduceTask > 0 {
+			note = "a reduce task takes up to " + Size(s.ReduceTask)
+		}
+		figure("scratch space", s.Peak, Size, note)
+	}
 	figure("write tasks", e.WriteTasks, Count, "")
 	figure("files out", e.FilesOut, Count, Size(e.FileBytes.Value)+" each on average")
 	figure("bytes out", e.BytesOut, Size, "")

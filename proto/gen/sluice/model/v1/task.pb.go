@@ -1453,7 +1453,9 @@ type ReduceRange struct {
 	// The least sort key of a slice of a sorted partition; empty for the first slice.
 	From []byte `protobuf:"bytes,10,opt,name=from" json:"from,omitempty"`
 	// The least sort key of the next slice; empty for the last slice.
-	To            []byte `protobuf:"bytes,11,opt,name=to" json:"to,omitempty"`
+	To []byte `protobuf:"bytes,11,opt,name=to" json:"to,omitempty"`
+	// The most bytes that the task must have before it can write the first of them; 0 if it writes pieces as they arrive.
+	Collected     int64 `protobuf:"varint,159,opt,name=collected" json:"collected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1563,6 +1565,13 @@ func (x *ReduceRange) GetTo() []byte {
 		return x.To
 	}
 	return nil
+}
+
+func (x *ReduceRange) GetCollected() int64 {
+	if x != nil {
+		return x.Collected
+	}
+	return 0
 }
 
 // TaskSpec describes a task. Either split or range is set.
@@ -3351,7 +3360,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\acsv_bom\x18\xee\x01 \x01(\bR\x06csvBom\x12\x1a\n" +
 	"\bcsv_trim\x18\xef\x01 \x01(\tR\acsvTrim\x12\x1c\n" +
 	"\tjson_rows\x18\xf0\x01 \x01(\tR\bjsonRows\x12+\n" +
-	"\x11csv_out_delimiter\x18\xf1\x01 \x01(\tR\x0fcsvOutDelimiter\"\xab\x02\n" +
+	"\x11csv_out_delimiter\x18\xf1\x01 \x01(\tR\x0fcsvOutDelimiter\"\xca\x02\n" +
 	"\vReduceRange\x12\x0e\n" +
 	"\x02lo\x18\x01 \x01(\rR\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x02 \x01(\rR\x02hi\x125\n" +
@@ -3364,7 +3373,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06joined\x18\t \x01(\bR\x06joined\x12\x12\n" +
 	"\x04from\x18\n" +
 	" \x01(\fR\x04from\x12\x0e\n" +
-	"\x02to\x18\v \x01(\fR\x02to\"\xad\x01\n" +
+	"\x02to\x18\v \x01(\fR\x02to\x12\x1d\n" +
+	"\tcollected\x18\x9f\x01 \x01(\x03R\tcollected\"\xad\x01\n" +
 	"\bTaskSpec\x12+\n" +
 	"\x04task\x18\x01 \x01(\v2\x17.sluice.model.v1.TaskIDR\x04task\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12,\n" +
