@@ -103,6 +103,7 @@ func OptionsOf(c *model.JobConf) Options {
 	o := TextOptions(c.Text)
 	o.CSV = o.CSV.ForWriting()
 	o.CSV.Delimiter = c.Text.OutDelimiter()
+	o.CSV.Joined = c.Joined
 	o.NDJSON.Encoding = ""
 	o.NDJSON.Rows = ""
 	o.NDJSON.ToJSON = c.Format == model.FormatNDJSON
@@ -291,6 +292,11 @@ func NewWriter(f model.Format, w io.Writer, sc *arrow.Schema, o Options, mem mem
 			mem))
 	}
 	return nil, unknown(f)
+}
+
+// JoinsFields reports whether the fields of a CSV file can be moved to the files of a job as a model.JoinedColumn.
+func JoinsFields(file string, read, written Options) bool {
+	return csv.JoinsFields(read.csv(file), written.csv(""))
 }
 
 // TextLayout returns how the lines of a CSV or NDJSON file are printed and compressed apart from its writer.

@@ -220,6 +220,8 @@ type Writing struct {
 	ToTable *TableWriting `json:"to_table,omitempty"`
 	// Copied are the columns of CSV files that get the cells of the input.
 	Copied []CopiedColumn `json:"copied,omitempty"`
+	// Joined are the columns of CSV files that tasks move as bytes. The schemas of the plan do not have them.
+	Joined []JoinedColumn `json:"joined,omitempty"`
 	// Categories are the leaves of Parquet files whose dictionaries readers depend on.
 	Categories []Category `json:"categories,omitempty"`
 	// OutEncryption is what the plan has chosen for an output that specifies no encryption itself.

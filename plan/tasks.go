@@ -125,6 +125,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 	}
 	j, err = s.ChooseLevels(ctx, j)
 	if err == nil {
+		j, err = s.JoinColumns(j)
+	}
+	if err == nil {
 		j, err = s.WithLeastMemory(j)
 	}
 	if err == nil && r.Cluster {

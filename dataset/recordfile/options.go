@@ -82,6 +82,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.Inferred = conf.Inferred
 	in.Options.NDJSON.ToJSON = conf.Format == model.FormatNDJSON
 	in.Options.CSV.SkipEmptyLines = conf.SkipsEmptyLines
+	in.Options.CSV.Joined = conf.Joined
 	types := model.JobSpec{TextOptions: conf.Text, LateTypes: conf.Spec.LateTypes} // older coordinators send no Spec
 	in.SetTypes(conf.Inferred, &types)
 	if conf.Inferred { // otherwise the user has given the types

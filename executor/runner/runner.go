@@ -71,6 +71,9 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 	if err == nil && res.Map != nil {
 		err = r.sampleKeys(ctx, res.Map)
 	}
+	if err == nil && r.unhashed != nil {
+		r.setEmptyHash(res)
+	}
 	if err == nil {
 		if res.Map != nil {
 			res.Map.Work = r.meter.Work()
@@ -94,6 +97,8 @@ type attempt struct {
 	computed bool
 	// drained, if set, is called when all rows of the split have been read.
 	drained func() error
+	// unhashed are the columns of the plan, if the attempt joins some of them.
+	unhashed []model.ColumnHash
 }
 
 // drainedSource calls a function after its source is closed.
@@ -123,6 +128,11 @@ func (r *attempt) run(ctx context.Context) (res model.AttemptResult, err error) 
 	}
 	if r.Program != nil {
 		return r.program(ctx)
+	}
+	if len(r.Conf.Joined) > 0 {
+		if err := r.joinColumns(); err != nil {
+			return model.AttemptResult{}, err
+		}
 	}
 	switch spec := &r.Spec; {
 	case spec.Kind == model.TaskMap && spec.Split != nil:

@@ -1,8 +1,10 @@
 package csv
 
 import (
+	"encoding/binary"
 	"math/bits"
 	"slices"
+	"sync"
 
 	"github.com/sluice-engine/sluice/formats/text/textcolumn"
 )
@@ -13,6 +15,25 @@ type block struct {
 	separators textcolumn.Separators
 	pause      textcolumn.Pause // of divideSimple
 	oneLine    bool             // a line end within quotes makes a record irregular
+}
+
+// blocks are not in use. A small file would otherwise allocate more memory for its fields than it has text.
+var blocks = sync.Pool{New: func() any { return new(block) }}
+
+// newBlock returns an empty block, which may have the memory of a released one.
+func newBlock() *block {
+	k := blocks.Get().(*block) //nolint:errcheck // the pool has one type
+	*k = block{
+		Block:      textcolumn.Block{Fields: textcolumn.Fields{Room: k.Room[:0], List: k.List[:0]}, Marks: k.Marks[:0]},
+		separators: k.separators,
+	}
+	return k
+}
+
+// release ends the use of the block and of the texts of its fields.
+func (k *block) release() {
+	k.Text = nil
+	blocks.Put(k)
 }
 
 // cut finds the records at the beginning of b, at most rows, as long as each has width fields, begins before the
@@ -151,7 +172,19 @@ func (k *block) field(d *dialect, q *quotes, from, to int) textcolumn.Field {
 	if !escaped {
 		return textcolumn.Quoted(from+1, closed)
 	}
+	k.Room = binary.LittleEndian.AppendUint32(k.Room, uint32(from))
+	k.Room = binary.LittleEndian.AppendUint32(k.Room, uint32(closed+1))
 	start := len(k.Room)
 	d.unquote(k.Text[from:closed+1], &k.Room)
 	return textcolumn.Unescaped(start, len(k.Room))
+}
+
+// bounds returns where a field begins and ends in Text, with its quotes. For a text in Room they precede it there.
+func (k *block) bounds(f textcolumn.Field) (from, to int) {
+	if f.InRoom() {
+		both := binary.LittleEndian.Uint64(k.Room[f.At-8:])
+		return int(uint32(both)), int(both >> 32)
+	}
+	f = f.WithQuotes()
+	return int(f.At), f.End()
 }

@@ -1,6 +1,8 @@
 package csv
 
 import (
+	"unicode/utf8"
+
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
@@ -11,7 +13,7 @@ import (
 // direct converts regular records block by block and column by column. All other records are read one by one, as Next
 // does.
 type direct struct {
-	block
+	*block
 	columns []*textcolumn.Column // for each column of the schema; nil: the column's builder converts the values
 	single  []*arrow.Schema      // the schema of each column alone
 }
@@ -49,6 +51,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 		d.columns = append(d.columns, column)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{c.Field}, nil))
 	}
+	d.block = newBlock()
 	d.oneLine = s.OneLine
 	r.direct = d
 	return true
@@ -99,8 +102,15 @@ func (r *Reader) convert(to record.Columns) int {
 	if rows := r.beforeSuspect(); rows < d.Rows {
 		return rows
 	}
+	d.UTF8 = !d.ASCII && r.readsMost() && utf8.Valid(d.Text[:d.Length])
+	for i := range r.joined {
+		j := &r.joined[i]
+		if fit := r.joinBlock(to.Leaves[j.column], j); fit < d.Rows {
+			return fit
+		}
+	}
 	for i, c := range r.places {
-		if c < 0 {
+		if c < 0 || r.columns[c].isMember {
 			continue
 		}
 		fit := r.convertField(to, i, c)
@@ -121,6 +131,20 @@ func (r *Reader) convert(to record.Columns) int {
 		}
 	}
 	return d.Rows
+}
+
+// readsMost reports whether most bytes in the first record of the block are needed. One check of the block's encoding
+// then takes less time than one for each text.
+func (r *Reader) readsMost() bool {
+	d, balance := r.direct, 0
+	for i, c := range r.places {
+		if size := len(d.Bytes(d.List[i])); c < 0 {
+			balance -= size
+		} else {
+			balance += size
+		}
+	}
+	return balance >= 0
 }
 
 // convertField appends field i of all records of the block to column c. The result is that of convert.

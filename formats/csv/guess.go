@@ -43,7 +43,8 @@ type fieldEvidence struct {
 	fractions int // numbers that are negative or not whole
 }
 
-// begin prepares the comparison. A first record with a plain text in each field is the header, and needs no comparison.
+// begin prepares the comparison. A first record with a text in each field is the header, and needs no comparison,
+// unless a value has the shape of the text above it: INV-2025 below INV-2024, but no number below sales_2024.
 func (s *sample) begin() {
 	s.evidence = make([]fieldEvidence, len(s.firstFields))
 	texts := make([]string, len(s.firstFields))
@@ -55,9 +56,19 @@ func (s *sample) begin() {
 		}
 	}
 	s.series = seriesOf(texts)
-	if !slices.ContainsFunc(s.evidence, func(b fieldEvidence) bool { return b.kind != kindText || b.shape != "" }) {
+	s.shapes = nil
+	if !s.shapeRecurs && !slices.ContainsFunc(s.evidence, func(b fieldEvidence) bool { return b.kind != kindText }) {
+		s.shapes = lists.Of(s.evidence, func(b fieldEvidence) string { return b.shape })
 		s.evidence = nil
 	}
+}
+
+// hasShape reports whether the values of a column must be passed to compareShape.
+func (s *sample) hasShape(column int) bool { return column < len(s.shapes) && s.shapes[column] != "" }
+
+// compareShape finds out whether the file needs the comparison that begin has left out.
+func (s *sample) compareShape(column int, text []byte) {
+	s.shapeRecurs = s.shapeRecurs || (s.hasShape(column) && shapeOf(text) == s.shapes[column])
 }
 
 // compare adds a value below the field.

@@ -175,3 +175,28 @@ func TestLinesAboveNumberedNames(t *testing.T) {
 		}
 	}
 }
+
+func TestANameWithAYearNeedsNoComparison(t *testing.T) {
+	for text, compared := range map[string]bool{
+		"shop,sales_2024\nUlm,5\nBonn,7\n":                  false,
+		"shop,sales_2024\nUlm,5\nBonn,7\nKiel,costs_2025\n": true,
+	} {
+		s := &sample{limits: textinfer.Limits{Records: 100, Bytes: 1000}}
+		err := s.read(t.Context(), recordtest.Source("x.csv", []byte(text)))
+		if err != nil || (s.evidence != nil) != compared || s.role != firstHeader {
+			t.Errorf("%q: role %d, evidence %v, error %v", text, s.role, s.evidence, err)
+		}
+	}
+}
+
+func TestNoPatternMatchesAName(t *testing.T) {
+	for _, name := range []string{"sales_2024", "größe2", "_1", "May2024", "EUR5", "a0000000", "T1"} {
+		matches := unit().MatchString(name)
+		for _, f := range forms {
+			matches = matches || f.pattern().MatchString(name)
+		}
+		if matches || !isName([]byte(name)) {
+			t.Errorf("%q is no plain name", name)
+		}
+	}
+}

@@ -68,7 +68,7 @@ func takeSample(ctx context.Context, src record.Source, o Options, l textinfer.L
 	err := s.read(ctx, src)
 	s.options, s.limits = Options{}, textinfer.Limits{}
 	s.evidence, s.series = nil, series{}
-	s.nonASCII = nil
+	s.nonASCII, s.shapes = nil, nil
 	return s, err
 }
 
@@ -86,6 +86,8 @@ type sample struct {
 	names           []string        // nil for a file without text
 	firstFields     []field         // the fields of the header
 	evidence        []fieldEvidence // each of these fields, compared with the values below it
+	shapes          []string        // of these fields, as long as only a value of such a shape needs the comparison
+	shapeRecurs     bool            // there is such a value
 	role            firstRole       // the role of the first record
 	dataExample     string          // the first field of that record that looks like data
 	columns         []textinfer.Texts
@@ -112,9 +114,21 @@ func (s *sample) read(ctx context.Context, src record.Source) error {
 	if err := s.collect(ctx, src); err != nil {
 		return err
 	}
-	if !s.recode() {
-		return s.decideHeader()
+	if s.recode() {
+		if err := s.collectAgain(ctx, src); err != nil {
+			return err
+		}
 	}
+	if s.shapeRecurs && s.evidence == nil {
+		if err := s.collectAgain(ctx, src); err != nil {
+			return err
+		}
+	}
+	return s.decideHeader()
+}
+
+// collectAgain replaces the result of collect.
+func (s *sample) collectAgain(ctx context.Context, src record.Source) error {
 	s.names = nil
 	s.firstFields = nil
 	s.columns = nil
@@ -122,10 +136,7 @@ func (s *sample) read(ctx context.Context, src record.Source) error {
 	s.records = 0
 	s.bytes = 0
 	s.whole = false
-	if err := s.collect(ctx, src); err != nil {
-		return err
-	}
-	return s.decideHeader()
+	return s.collect(ctx, src)
 }
 
 // recode finds the encoding of a file whose first letters beyond ASCII come after the text from which sniff found
@@ -188,12 +199,13 @@ func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
 func (s *sample) rows(sc *scanner, set *settings) error {
 	var fields []field
 	var scratch []byte
-	var k block
+	k := newBlock()
+	defer k.release()
 	retry := int64(0) // offset from which the next block is tried
 	for n := int64(0); ; n++ {
 		isCompared := s.evidence != nil && s.records < comparedRecords
 		if s.records > 0 && !isCompared && sc.Behind() >= retry && set.hasBlocks() {
-			added := s.addBlock(&k, sc, s.limits.Records-n)
+			added := s.addBlock(k, sc, s.limits.Records-n)
 			n += added
 			if added == 0 || k.Length < len(k.Text)/2 {
 				retry = sc.Behind() + int64(len(k.Text))
@@ -221,9 +233,7 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 		}
 		s.records++
 		s.bytes += int64(len(sc.Raw))
-		if len(s.nonASCII) < sniffBytes && !charset.ASCII(sc.rec) {
-			s.nonASCII = append(append(s.nonASCII, sc.rec...), '\n')
-		}
+		s.addLetters(sc.rec)
 		if problem != "" || sc.unclosed || sc.Long || len(fields) < len(s.columns) {
 			continue
 		}
@@ -232,8 +242,20 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 			if i < len(s.evidence) && s.records <= comparedRecords {
 				s.evidence[i].compare(f.text, &s.series)
 			}
-			s.addValue(i, f, set)
+			if s.records <= comparedRecords {
+				s.compareShape(i, f.text)
+			}
+			if s.isValue(f, set) {
+				s.columns[i].Add(f.text, &set.formats)
+			}
 		}
+	}
+}
+
+// addLetters keeps a record for recode, if it has letters beyond ASCII.
+func (s *sample) addLetters(rec []byte) {
+	if len(s.nonASCII) < sniffBytes && !charset.ASCII(rec) {
+		s.nonASCII = append(append(s.nonASCII, rec...), '\n')
 	}
 }
 

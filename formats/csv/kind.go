@@ -86,6 +86,9 @@ func kindOf(b []byte) kind {
 	if isPlainNumber(b) {
 		return kindNumber
 	}
+	if isName(b) {
+		return kindText
+	}
 	for _, f := range forms {
 		if f.pattern().Match(b) {
 			return f.kind
@@ -95,6 +98,14 @@ func kindOf(b []byte) kind {
 		return kindAmount
 	}
 	return kindText
+}
+
+// isName reports whether a text has only letters, digits and underscores, and begins with no digit. No pattern matches
+// such a text.
+func isName(b []byte) bool {
+	return b[0]-'0' > 9 && !bytes.ContainsFunc(b, func(r rune) bool {
+		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	})
 }
 
 func isPlainNumber(b []byte) bool {

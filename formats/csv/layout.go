@@ -35,8 +35,11 @@ func Layout(lane *arrowlane.Schema, o Options) (*textrows.Layout, error) {
 			if c == 0 && bytes.HasPrefix(value, []byte(byteOrderMark)) { // its quotes depend on the number of the row
 				return dst, false
 			}
-			dst, err := w.appendField(dst, value, c, w.text[c], w.spaced(value, c))
+			dst, err := w.appendField(dst, value, c, w.text[c], w.text[c] && w.spaced(value, c))
 			return dst, err == nil
+		}
+		if w.members[c] != nil {
+			s.Unusual, s.Spell = w.unusualJoined(c), w.spellJoined(c)
 		}
 		styles[c] = s
 	}

@@ -75,6 +75,10 @@ type Options struct {
 	// Columns are the columns whose values are in another form than the options state. For reading.
 	Columns []model.ColumnForm `json:"-"`
 
+	// Joined describes columns that a schema can have. That of a reader has their members too, and that of a writer does
+	// not. JoinsFields must be true for the options of both.
+	Joined []model.JoinedColumn `json:"-"`
+
 	// MissingNull reads columns that the file's header lacks as null, as in a union of schemas.
 	// Otherwise a missing column is an error.
 	MissingNull bool `json:"-"`

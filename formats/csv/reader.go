@@ -31,10 +31,12 @@ type Reader struct {
 	rescue    int      // the column for texts that do not fit, or -1; it is one of absent
 	rescued   record.Rescued
 	watched   []watched
+	joined    []joined
 
-	direct  *direct // reads regular records; nil until NextColumns
-	fields  []field
-	scratch []byte
+	direct     *direct // reads regular records; nil until NextColumns
+	fields     []field
+	scratch    []byte
+	joinedText []byte
 }
 
 // column is a column of the schema.
@@ -51,7 +53,12 @@ type column struct {
 	// cells is the column that gets the text of the same field; 0 if there is none. isCells is set in that column.
 	cells   int
 	isCells bool
+	// isJoined is set in a model.JoinedColumn, and isMember in the columns that it stands for.
+	isJoined, isMember bool
 }
+
+// hasField reports whether files have a field with the name or at the position of the column.
+func (c *column) hasField() bool { return !c.isCells && !c.isJoined }
 
 // Open begins to read a range of a file with a schema. A compressed file has only the range of the
 // whole. The error is a *model.Failure that names the file, or the column that CSV cannot hold.
@@ -76,6 +83,7 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	if err != nil {
 		return nil, errors.Join(record.InputFailure(src.Name, err), rd.Close())
 	}
+	rd.placeJoined()
 	rd.watchVersions(ctx, r)
 	if o.GuessStart && r.Offset > 0 {
 		rd.guessStart(len(rd.places))
@@ -111,6 +119,10 @@ func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.A
 		r.columns = append(r.columns, column{Field: f, append: a, build: b, isText: isText(f.Type), formats: formats})
 	}
 	r.bindCells(sc)
+	r.bindJoined(sc, set.Joined)
+	if len(r.joined) > 0 { // round robin depends on the rows of a batch, so joined columns must not change them
+		r.SetRows(set.limits.RowsOf(arrow.NewSchema(sc.Fields()[:r.joined[0].column], nil)))
+	}
 	return nil
 }
 
@@ -149,7 +161,7 @@ func (r *Reader) place(header []string) error {
 		for i := range r.columns {
 			if i == r.rescue {
 				r.absent = append(r.absent, i)
-			} else if !r.columns[i].isCells {
+			} else if r.columns[i].hasField() {
 				r.places = append(r.places, i)
 			}
 		}
@@ -176,7 +188,7 @@ func (r *Reader) place(header []string) error {
 	}
 	var missing []string
 	for i, ok := range found {
-		if !ok && !r.columns[i].isCells {
+		if !ok && r.columns[i].hasField() {
 			r.addAbsent(i)
 			if i != r.rescue && (!r.set.MissingNull || !r.columns[i].Nullable) {
 				missing = append(missing, r.columns[i].Name)
@@ -213,7 +225,7 @@ func (r *Reader) skipUnread(unread []bool) {
 			r.absent = append(r.absent, col.cells)
 			col.cells = 0
 		}
-		if unread[c] && col.cells == 0 {
+		if unread[c] && col.cells == 0 && !col.isMember {
 			r.places[i] = -1
 			r.absent = append(r.absent, c)
 		}
@@ -272,6 +284,10 @@ func quoteAll(names []string) string {
 func (r *Reader) Close() error {
 	if !r.Release() || r.scanner == nil { // scanner is nil if the file was not opened
 		return nil
+	}
+	if r.direct != nil {
+		r.direct.release()
+		r.direct.block = nil
 	}
 	return r.Records.Close()
 }
@@ -385,7 +401,7 @@ func (r *Reader) swallowsRecords() bool {
 	return good > 0 && good >= others
 }
 
-// complete appends to the columns that the file does not have.
+// complete appends to the columns that the file does not have, and to the joined ones.
 func (r *Reader) complete(rescued []byte) error {
 	for _, c := range r.absent {
 		if c != r.rescue || rescued == nil {
@@ -394,6 +410,7 @@ func (r *Reader) complete(rescued []byte) error {
 			return fmt.Errorf("column %s cannot store JSON: %w", model.RescuedColumn, err)
 		}
 	}
+	r.joinRow()
 	return nil
 }
 

@@ -1,6 +1,12 @@
 package csv
 
-import "github.com/sluice-engine/sluice/formats/text/textcolumn"
+import (
+	"bytes"
+
+	"github.com/sluice-engine/sluice/formats/text/textcolumn"
+	"github.com/sluice-engine/sluice/formats/text/textfile"
+	"github.com/sluice-engine/sluice/formats/text/textinfer"
+)
 
 // addBlock adds the next regular records, at most rows, column by column, and returns their number. The sample is the
 // same as if they were added one by one.
@@ -13,23 +19,19 @@ func (s *sample) addBlock(k *block, sc *scanner, rows int64) int64 {
 	}
 	k.cut(&set.dialect, b, owned, int(min(rows, textcolumn.BlockBytes)), len(s.columns), set.limits.RecordBytes,
 		set.comment)
-	needsLetters := len(s.nonASCII) < sniffBytes || set.charset != nil
-	if k.Rows == 0 || k.Lines != k.Rows || (!k.ASCII && needsLetters) {
+	if k.Rows == 0 || k.Lines != k.Rows || (!k.ASCII && set.charset != nil) {
 		return 0
 	}
-	plainNulls := !textcolumn.HasNumber(set.nulls)
+	for text := k.Text[:k.Length]; !k.ASCII && len(text) > 0 && len(s.nonASCII) < sniffBytes; {
+		n := bytes.IndexByte(text, set.lineEnd()) + 1
+		s.addLetters(textfile.TrimEnd(text[:n]))
+		text = text[n:]
+	}
 	for i := range s.columns {
-		var pause textcolumn.Pause
-		for at := i; at < len(k.List); at += k.Width {
-			if plainNulls && pause.Over() {
-				n := s.columns[i].AddKnown(&k.Fields, at, set.nulls, &set.formats)
-				pause.Record(n > 0)
-				at += n * k.Width
-			}
-			if at < len(k.List) {
-				s.addValue(i, &field{k.Bytes(k.List[at]), k.List[at].Quoted()}, set)
-			}
+		for row := 0; s.hasShape(i) && row < k.Rows && s.records+int64(row) < comparedRecords; row++ {
+			s.compareShape(i, k.Bytes(k.List[row*k.Width+i]))
 		}
+		s.addColumn(k, i, set)
 	}
 	s.records += int64(k.Rows)
 	s.bytes += int64(k.Length)
@@ -37,13 +39,30 @@ func (s *sample) addBlock(k *block, sc *scanner, rows int64) int64 {
 	return int64(k.Rows)
 }
 
-// addValue adds a field to a column.
-func (s *sample) addValue(column int, f *field, set *settings) {
+// addColumn adds a field of all records in a block.
+func (s *sample) addColumn(k *block, i int, set *settings) {
+	column, plainNulls := &s.columns[i], !textcolumn.HasNumber(set.nulls)
+	var pause textcolumn.Pause
+	var repeats textinfer.Repeats
+	for at := i; at < len(k.List); at += k.Width {
+		if plainNulls && pause.Over() {
+			n := column.AddKnown(&k.Fields, at, set.nulls, &set.formats)
+			pause.Record(n > 0)
+			at += n * k.Width
+		}
+		if at < len(k.List) && s.isValue(&field{k.Bytes(k.List[at]), k.List[at].Quoted()}, set) {
+			column.AddRepeating(&k.Fields, k.List[at], &repeats, &set.formats)
+		}
+	}
+}
+
+// isValue reports whether a field is not null by the options.
+func (s *sample) isValue(f *field, set *settings) bool {
 	if set.isNull(f.text) {
-		return
+		return false
 	}
 	if !f.quoted && string(f.text) == `\N` {
 		s.hasBackslashN = true
 	}
-	s.columns[column].Add(f.text, &set.formats)
+	return true
 }

@@ -98,22 +98,24 @@ func TestBlocksGiveTheSameSample(t *testing.T) {
 		"Infinity", "true    ", "2024-05-01", "aaaaaaaa", "missing value", "größer", `"1,5"`, "1:2", "10", "1.23456", "\n"}
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		b := []byte("i,f,v,s\n")
+		b := []byte([]string{"i,f,v,s,r,t\n", "i,f,v,name1234,r,t\n"}[seed%2])
 		for row := range 2000 {
 			fields := []string{fmt.Sprint(row), fmt.Sprint(float64(rng.IntN(9999)) / 100), fmt.Sprint("1.", rng.IntN(9)),
-				fmt.Sprint("user", 1000+rng.IntN(20_000))}
+				fmt.Sprint("user", 1000+rng.IntN(20_000)), odd[rng.IntN(len(odd)-1)],
+				fmt.Sprintf("2024-05-01 10:00:%02d", row/40)}
 			if row > 1200 && rng.IntN(80) == 0 {
 				fields[rng.IntN(len(fields))] = odd[rng.IntN(len(odd))]
 			}
 			b = append(b, strings.Join(fields, ",")+"\n"...)
 		}
-		limits := textinfer.Limits{Records: 1500 + rng.Int64N(1000), Bytes: 40_000 + rng.Int64N(20_000)}
+		limits := textinfer.Limits{Records: 1500 + rng.Int64N(1000), Bytes: 90_000 + rng.Int64N(40_000)}
 		read := func(batchBytes int64) []any {
 			s := &sample{limits: limits}
 			s.options.Null = [][]string{nil, {"missing value"}, {"10"}}[seed%3]
 			s.options.Limits = record.Limits{BatchBytes: batchBytes, ReadBytes: 2000}
 			err := s.collect(t.Context(), recordtest.Source("x.csv", b))
-			return []any{err, s.columns, s.evidence, s.records, s.bytes, s.whole, s.hasBackslashN, s.nonASCII}
+			return []any{err, s.columns, s.evidence, s.records, s.bytes, s.whole, s.hasBackslashN, s.nonASCII,
+				s.shapeRecurs}
 		}
 		if got, want := read(0), read(1); !reflect.DeepEqual(got, want) || got[0] != nil {
 			t.Fatalf("seed %d:\n%+v, want\n%+v", seed, got, want)

@@ -3,6 +3,7 @@ package csv
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"math/bits"
@@ -32,6 +33,9 @@ type Writer struct {
 	printers []textvalue.Printer
 	value    []byte // one field
 	special  [256]bool
+
+	members   [][]string // by column: the names that a model.JoinedColumn stands for; else nil
+	respeller *respeller // nil without such columns
 }
 
 // NewWriter begins a file with its header. The text is buffered before it is written to w. The
@@ -59,6 +63,15 @@ func NewWriter(w io.Writer, sc *arrow.Schema, o Options, c textfile.Compression)
 	if set.quote != 0 {
 		cw.special[set.quote] = true
 	}
+	cw.members = make([][]string, sc.NumFields())
+	for _, j := range o.Joined {
+		for _, c := range sc.FieldIndices(j.Name()) {
+			cw.members[c] = j.Columns
+		}
+	}
+	if len(o.Joined) > 0 {
+		cw.respeller = cw.newRespeller()
+	}
 	if err := cw.begin(); err != nil {
 		return nil, model.Failf(model.ReasonUser, "csv: %w", err)
 	}
@@ -73,8 +86,8 @@ func (w *Writer) begin() error {
 	if w.set.Delimiter == NoDelimiter && w.schema.NumFields() > 1 {
 		return fmt.Errorf("%d columns cannot be written without a delimiter", w.schema.NumFields())
 	}
-	seen := map[string]bool{}
-	for i, f := range w.schema.Fields() {
+	var names []string
+	for c, f := range w.schema.Fields() {
 		supports := textvalue.Supports
 		if IsNested(f.Type) {
 			supports = w.json.Supports
@@ -84,22 +97,31 @@ func (w *Writer) begin() error {
 				f.Name, err)
 		}
 		w.text = append(w.text, IsNested(f.Type) || isText(textvalue.ReadsAs(f.Type)))
-		switch {
-		case w.set.NoHeader:
-			continue
-		case f.Name == "" || seen[f.Name]:
-			return fmt.Errorf("column %d is named %q: a header needs names, each once", i+1, f.Name)
+		if w.members[c] == nil {
+			names = append(names, f.Name)
 		}
-		seen[f.Name] = true
-		w.value = append(w.value[:0], f.Name...)
+		names = append(names, w.members[c]...)
+	}
+	if w.set.NoHeader {
+		return nil
+	}
+	return w.header(names)
+}
+
+func (w *Writer) header(names []string) error {
+	seen := map[string]bool{}
+	for i, name := range names {
+		if name == "" || seen[name] {
+			return fmt.Errorf("column %d is named %q: a header needs names, each once", i+1, name)
+		}
+		seen[name] = true
+		w.value = append(w.value[:0], name...)
 		spaced := len(bytes.TrimSpace(w.value)) < len(w.value) // readers would remove the spaces
 		if err := w.field(i, true, spaced && w.set.quote != 0); err != nil {
 			return fmt.Errorf("the name of column %d: %w", i+1, err)
 		}
 	}
-	if !w.set.NoHeader {
-		w.Buf = append(w.Buf, '\n')
-	}
+	w.Buf = append(w.Buf, '\n')
 	return nil
 }
 
@@ -129,10 +151,15 @@ func (w *Writer) Write(rec arrow.RecordBatch) error {
 func (w *Writer) row(rec arrow.RecordBatch, i int) error {
 	for c, show := range w.printers {
 		err := w.cell(rec.Column(c), c, i, show)
-		if err != nil {
-			return model.Failf(model.ReasonInput, "csv: row %d, column %q: the value %q %w", w.Rows+1, w.schema.Field(c).Name,
-				record.Shorten(w.value), err)
+		if err == nil {
+			continue
 		}
+		name, value := w.schema.Field(c).Name, w.value
+		if f, ok := errors.AsType[*fieldError](err); ok {
+			name, value = w.members[c][f.member], f.value
+		}
+		return model.Failf(model.ReasonInput, "csv: row %d, column %q: the value %q %w", w.Rows+1, name,
+			record.Shorten(value), err)
 	}
 	w.Buf = append(w.Buf, '\n')
 	return nil
@@ -154,13 +181,20 @@ func (w *Writer) cell(a arrow.Array, c, i int, show textvalue.Printer) (err erro
 	if w.value, err = show(w.value, i); err != nil {
 		return err
 	}
-	return w.field(c, w.text[c], w.spaced(w.value, c))
+	if w.members[c] == nil {
+		return w.field(c, w.text[c], w.text[c] && w.spaced(w.value, c))
+	}
+	if c > 0 {
+		w.Buf = append(w.Buf, w.set.delimiter)
+	}
+	w.Buf, err = w.appendJoined(w.Buf, w.value, c, w.Rows == 0)
+	return err
 }
 
-// spaced reports whether a value of column c gets quotes for its first space. Without a header, a space before each
+// spaced reports whether a text in column c gets quotes for its first space. Without a header, a space before each
 // value could be read as a part of the delimiters.
 func (w *Writer) spaced(value []byte, c int) bool {
-	return w.set.NoHeader && c > 0 && w.text[c] && len(value) > 0 && value[0] == ' ' && w.set.quote != 0
+	return w.set.NoHeader && c > 0 && len(value) > 0 && value[0] == ' ' && w.set.quote != 0
 }
 
 // field writes w.value as field c, with quotes if it needs them or quote is set.
@@ -220,14 +254,19 @@ func (w *Writer) misleading(value []byte, c int) bool {
 }
 
 func (w *Writer) appendQuoted(dst, value []byte) ([]byte, error) {
-	quote, escape := w.set.quote, w.set.escape
-	if quote == 0 {
+	if w.set.quote == 0 {
 		return dst, textvalue.Misfit(
 			"cannot be written without quotes; allow them, or choose another delimiter or text for null")
 	}
 	if w.set.OneLine && bytes.ContainsAny(value, "\n\r") {
 		return dst, textvalue.Misfit("holds a line end, though every record is to be one line")
 	}
+	return w.set.appendQuoted(dst, value), nil
+}
+
+// appendQuoted appends a value with quotes and escapes.
+func (d *dialect) appendQuoted(dst, value []byte) []byte {
+	quote, escape := d.quote, d.escape
 	dst = append(dst, quote)
 	// Eight bytes are copied at a time, and then the copy is cut at the first one that needs an escape. A subtraction
 	// sets the high bit of that byte; its borrow can only affect later ones.
@@ -249,5 +288,5 @@ func (w *Writer) appendQuoted(dst, value []byte) ([]byte, error) {
 		}
 		dst = append(dst, b)
 	}
-	return append(dst, quote), nil
+	return append(dst, quote)
 }

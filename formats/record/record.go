@@ -37,8 +37,10 @@ func (s Source) Whole() Range { return Range{Length: s.Size} }
 // WithHead reads the first n bytes of the file, or all if it has fewer, with one call, and returns a
 // source that has them in memory: a small file costs one request to an object store. The error is that
 // of ReadFull.
-func (s Source) WithHead(n int64) (Source, error) {
-	head := make([]byte, min(n, s.Size))
+func (s Source) WithHead(n int64) (Source, error) { return s.WithHeadIn(make([]byte, min(n, s.Size))) }
+
+// WithHeadIn is WithHead for the bytes of a buffer, which is not longer than the file.
+func (s Source) WithHeadIn(head []byte) (Source, error) {
 	if err := s.ReadFull(head, 0); err != nil {
 		return s, err
 	}

@@ -44,6 +44,12 @@ func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job) (_ layout.Job, 
 	return j, err
 }
 
+// JoinColumns returns a result of Tasks that moves the fields of CSV as bytes, where their values are not needed.
+func (s *Survey) JoinColumns(j layout.Job) (_ layout.Job, err error) {
+	j.Conf.Joined, err = tasks.Joined(&s.Job, s.Schema, &j.Conf)
+	return j, err
+}
+
 // MergeNeighbours returns the job with as many partitions of hash or range in each directory as its rows fill files.
 func (s *Survey) MergeNeighbours(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
 	j.Conf.Partitioning, err = s.Partitioning.Merged(sample.WithConf(ctx, readingConf), s.Rows(), &j.Conf)

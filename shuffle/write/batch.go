@@ -27,8 +27,8 @@ type batch struct {
 	// ready reports that the following fields are set; see keyStage.
 	ready atomic.Bool
 	*rowOrder
-	hash   *contenthash.Batch
-	values []*decoded // by key leaf; nil for leaves that are not in the output
+	hash   *contenthash.Batch // nil if the job has no content hash
+	values []*decoded         // by key leaf; nil for leaves that are not in the output
 	// partitions has the keys of all partitions up to this batch, by their ids.
 	partitions []model.PartitionKey
 	// paths has the paths of rows in shared partitions; it is nil if there are none. sharing reports that this batch or an

@@ -45,6 +45,9 @@ func (d *decoded) read(b *batch, copier *page.Copier) error {
 		d.copied = copier.Pages
 	}
 	d.vec = d.reader.vec
+	if b.hash == nil {
+		return nil
+	}
 	return b.hash.Add(d.reader.leaf, d.vec)
 }
 

@@ -83,10 +83,13 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 func (m *mapper) endRun(r *run) {
 	var read []*rowGroup
 	for _, b := range r.batches {
-		if hash := b.hash; b.pure() {
+		switch hash := b.hash; {
+		case hash == nil:
+			m.unhashed += int64(b.rows)
+		case b.pure():
 			m.unhashed += int64(b.rows)
 			hash.Drop()
-		} else {
+		default:
 			m.tasks.Add(1)
 			m.crew.Start(parallel.Urgent, func() error {
 				defer m.tasks.Done()

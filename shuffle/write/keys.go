@@ -111,7 +111,9 @@ func (k *keyStage) start(b *batch) {
 
 // read reads the key leaves of a batch, and computes what depends on no other batch.
 func (k *keyStage) read(b *batch) (err error) {
-	b.hash = k.m.hash.Batch(b.rows)
+	if len(k.m.Conf.Joined) == 0 { // the values in a joined column are never decoded
+		b.hash = k.m.hash.Batch(b.rows)
+	}
 	b.rowOrder, b.prepared = k.orders.Take(), k.prepared.Take()
 	b.Groups = b.Groups[:0]
 	if b.group.Background && b.first == 0 { // the bytes may not have arrived

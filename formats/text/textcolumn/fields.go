@@ -41,6 +41,9 @@ var Missing = Field{1, flagNull}
 // Quoted reports whether the field was quoted.
 func (f Field) Quoted() bool { return f.size&flagQuoted != 0 }
 
+// InRoom reports whether the text of the field is in Fields.Room.
+func (f Field) InRoom() bool { return f.size&flagRoom != 0 }
+
 // WithQuotes returns the text of a field in Fields.Text together with its quotes, if it has any.
 func (f Field) WithQuotes() Field {
 	if !f.Quoted() {
@@ -61,7 +64,12 @@ type Fields struct {
 	Width int
 	// ASCII states that all bytes of Text are ASCII.
 	ASCII bool
+	// UTF8 states that the records were found to be valid UTF-8.
+	UTF8 bool
 }
+
+// IsUTF8 reports whether all fields are known to be valid UTF-8.
+func (f *Fields) IsUTF8() bool { return f.ASCII || f.UTF8 }
 
 // BlockBytes is the size of the text that is divided at once, unless its records are long. Its fields should fit into
 // the processor's cache.

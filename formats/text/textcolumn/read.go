@@ -47,6 +47,9 @@ func NewBatches(file string, sc *arrow.Schema, l record.Limits, mem memory.Alloc
 	}
 }
 
+// SetRows replaces the largest number of rows of a batch, which follows from the schema.
+func (b *Batches) SetRows(rows int) { b.rows = rows }
+
 // Schema implements record.Reader.
 func (b *Batches) Schema() *arrow.Schema { return b.Builder.Schema() }
 

@@ -82,7 +82,7 @@ func (c *Column) strings(to *vector.Vector, f *Fields, field int) int {
 	}
 	var pause Pause
 	for i := 0; i < rows; i++ {
-		if f.ASCII && pause.Over() {
+		if f.IsUTF8() && pause.Over() {
 			at := len(vals.Pos)
 			n, size := manyTexts(vals.Data, vals.Pos[at:at+rows-i], f, i*f.Width+field, least)
 			vals.Data, vals.Pos = vals.Data[:size], vals.Pos[:at+n]
@@ -118,7 +118,7 @@ func (c *Column) text(f *Fields, x Field) (text []byte, null, ok bool) {
 	if !x.Quoted() && c.isNull(text) {
 		return nil, true, c.Nullable
 	}
-	return text, false, f.ASCII || utf8.Valid(text)
+	return text, false, f.IsUTF8() || utf8.Valid(text)
 }
 
 // coded appends the codes of texts. If it sets mostlyDistinct, the vector has no texts of earlier blocks, and the codes

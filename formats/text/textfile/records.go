@@ -43,8 +43,9 @@ type Records struct {
 	form     Form
 	text     *Stream
 	w        *Window
-	stop     int64 // records that begin here or later belong to the next range
-	bomBytes int64 // bytes of a byte order mark, which belongs to the first record
+	head     *[CachedBytes]byte // has the first bytes of src, if Close returns it to the pool
+	stop     int64              // records that begin here or later belong to the next range
+	bomBytes int64              // bytes of a byte order mark, which belongs to the first record
 
 	line      int64 // line ends before Raw in the range
 	lines     int64 // line ends read in the range
@@ -70,9 +71,10 @@ type Form struct {
 
 // OpenRecords begins to read a range, and decompresses the file if necessary.
 func OpenRecords(ctx context.Context, src record.Source, r record.Range, l record.Limits, f Form) (*Records, error) {
+	var head *[CachedBytes]byte
 	if r.Offset == 0 && (!src.Local || src.Size < CachedBytes) { // one read for the compression and for the beginning
 		var err error
-		if src, err = src.WithHead(min(int64(l.ReadBytes), max(r.Length, headBytes))); err != nil {
+		if src, head, err = withHead(src, min(int64(l.ReadBytes), max(r.Length, headBytes), src.Size)); err != nil {
 			return nil, err
 		}
 	}
@@ -87,6 +89,9 @@ func OpenRecords(ctx context.Context, src record.Source, r record.Range, l recor
 		f.LineEnd = '\n'
 	}
 	s := &Records{ctx: ctx, src: src, rng: r, limits: l, form: f, stop: r.End()}
+	if codec == None { // a codec can leave its state for a later reader
+		s.head = head
+	}
 	if codec != None || f.Charset.Stream() {
 		if r != src.Whole() {
 			return nil, fmt.Errorf("%s of it were asked for, but it can only be read as a whole", r)
@@ -109,6 +114,17 @@ func OpenRecords(ctx context.Context, src record.Source, r record.Range, l recor
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+// withHead is Source.WithHead. The buffer is nil unless it comes from the pool.
+func withHead(src record.Source, n int64) (_ record.Source, buf *[CachedBytes]byte, err error) {
+	if n < CachedBytes/4 || n > CachedBytes {
+		src, err = src.WithHead(n)
+		return src, nil, err
+	}
+	buf = buffers.Get().(*[CachedBytes]byte) //nolint:errcheck // the pool has one type
+	src, err = src.WithHeadIn(buf[:n])
+	return src, buf, err
 }
 
 // bom is the byte order mark that some programs write before UTF-8.
@@ -319,6 +335,10 @@ func (s *Records) Left() int64 {
 // Close frees the codec and the text.
 func (s *Records) Close() error {
 	s.w.Close()
+	if s.head != nil {
+		buffers.Put(s.head)
+		s.head, s.src.ReaderAt = nil, nil
+	}
 	return s.text.Close()
 }
 

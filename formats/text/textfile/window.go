@@ -13,7 +13,7 @@ import (
 // cache when it is divided.
 const CachedBytes = 256 << 10
 
-// buffers are those of closed windows.
+// buffers are those of closed windows, and of the heads of closed files.
 var buffers = sync.Pool{New: func() any { return new([CachedBytes]byte) }}
 
 // Window holds the unread part of a text, as far as it has been loaded. A caller that needs more bytes for a

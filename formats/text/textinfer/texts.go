@@ -69,8 +69,10 @@ const maxTexts = 1000
 const maxNonstandardText = 40
 
 // Add adds a value that is not null. f may be nil.
-func (t *Texts) Add(b []byte, f *textvalue.Formats) {
-	k := textvalue.Classify(b, f)
+func (t *Texts) Add(b []byte, f *textvalue.Formats) { t.addAs(textvalue.Classify(b, f), b, f) }
+
+// addAs adds a value that has a form.
+func (t *Texts) addAs(k textvalue.Form, b []byte, f *textvalue.Formats) {
 	t.values++
 	for i := range t.expected {
 		t.expected[i].add(b)

@@ -19,5 +19,11 @@ class Change:
 
 
 SINCE: dict[str, list[Change]] = {
-    "99e2f7df": [],
+    "99e2f7df": [
+        Change(
+            "A job from CSV to CSV moves fields as bytes, and hashes no rows.",
+            sign=r"\.csv\b",
+            difference=r"json\.(.*\.)?content_hash\.\S+: \S+ became (0|'0{16}')$",
+        ),
+    ],
 }

@@ -716,6 +716,8 @@ type JobConf struct {
 	HashesLost bool `protobuf:"varint,2200,opt,name=hashes_lost,json=hashesLost" json:"hashes_lost,omitempty"`
 	// The columns of CSV files that get the cells of the input.
 	Copied []*CopiedColumn `protobuf:"bytes,2510,rep,name=copied" json:"copied,omitempty"`
+	// The columns of CSV files that tasks move as bytes.
+	Joined []*JoinedColumn `protobuf:"bytes,171,rep,name=joined" json:"joined,omitempty"`
 	// Whether an empty line is no row, even in a CSV file with one column.
 	SkipsEmptyLines bool `protobuf:"varint,2511,opt,name=skips_empty_lines,json=skipsEmptyLines" json:"skips_empty_lines,omitempty"`
 	// How new objects are encrypted, unless to_table specifies that.
@@ -1181,6 +1183,13 @@ func (x *JobConf) GetCopied() []*CopiedColumn {
 	return nil
 }
 
+func (x *JobConf) GetJoined() []*JoinedColumn {
+	if x != nil {
+		return x.Joined
+	}
+	return nil
+}
+
 func (x *JobConf) GetSkipsEmptyLines() bool {
 	if x != nil {
 		return x.SkipsEmptyLines
@@ -1250,6 +1259,52 @@ func (x *CopiedColumn) GetForm() *ColumnForm {
 	return nil
 }
 
+// JoinedColumn stands for neighbouring text columns whose fields travel as one text.
+type JoinedColumn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the columns, in the order of the output.
+	Columns       []string `protobuf:"bytes,1,rep,name=columns" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinedColumn) Reset() {
+	*x = JoinedColumn{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinedColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinedColumn) ProtoMessage() {}
+
+func (x *JoinedColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinedColumn.ProtoReflect.Descriptor instead.
+func (*JoinedColumn) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *JoinedColumn) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 // Category specifies the dictionaries of a leaf that has categories.
 type Category struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1271,7 +1326,7 @@ type Category struct {
 
 func (x *Category) Reset() {
 	*x = Category{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1338,7 @@ func (x *Category) String() string {
 func (*Category) ProtoMessage() {}
 
 func (x *Category) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1351,7 @@ func (x *Category) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Category.ProtoReflect.Descriptor instead.
 func (*Category) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Category) GetPath() []string {
@@ -1360,7 +1415,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1372,7 +1427,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1440,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Inspection) GetKind() string {
@@ -1436,7 +1491,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1503,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1516,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Findings) GetAnswers() [][]byte {
@@ -1493,7 +1548,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1560,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1573,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Rename) GetFrom() string {
@@ -1589,7 +1644,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xe0\x11\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\x98\x12\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1666,12 +1721,15 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\rlargest_bytes\x18\xd7\b \x01(\x03R\flargestBytes\x12 \n" +
 	"\vhashes_lost\x18\x98\x11 \x01(\bR\n" +
 	"hashesLost\x126\n" +
-	"\x06copied\x18\xce\x13 \x03(\v2\x1d.sluice.model.v1.CopiedColumnR\x06copied\x12+\n" +
+	"\x06copied\x18\xce\x13 \x03(\v2\x1d.sluice.model.v1.CopiedColumnR\x06copied\x126\n" +
+	"\x06joined\x18\xab\x01 \x03(\v2\x1d.sluice.model.v1.JoinedColumnR\x06joined\x12+\n" +
 	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\x12C\n" +
 	"\x0eout_encryption\x18\x8a\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\routEncryption\"S\n" +
 	"\fCopiedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
-	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"\x98\x01\n" +
+	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"(\n" +
+	"\fJoinedColumn\x12\x18\n" +
+	"\acolumns\x18\x01 \x03(\tR\acolumns\"\x98\x01\n" +
 	"\bCategory\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\tR\x04path\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
@@ -1706,7 +1764,7 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
@@ -1717,62 +1775,64 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*FeedDeletes)(nil),           // 6: sluice.model.v1.FeedDeletes
 	(*JobConf)(nil),               // 7: sluice.model.v1.JobConf
 	(*CopiedColumn)(nil),          // 8: sluice.model.v1.CopiedColumn
-	(*Category)(nil),              // 9: sluice.model.v1.Category
-	(*Inspection)(nil),            // 10: sluice.model.v1.Inspection
-	(*Findings)(nil),              // 11: sluice.model.v1.Findings
-	(*Rename)(nil),                // 12: sluice.model.v1.Rename
-	(*AttemptID)(nil),             // 13: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 14: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 15: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
-	(*Split)(nil),                 // 17: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 18: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 19: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 20: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 21: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 22: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 23: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 24: sluice.model.v1.SortOrder
-	(*Encryption)(nil),            // 25: sluice.model.v1.Encryption
-	(*ColumnForm)(nil),            // 26: sluice.model.v1.ColumnForm
-	(*StoreUse)(nil),              // 27: sluice.model.v1.StoreUse
+	(*JoinedColumn)(nil),          // 9: sluice.model.v1.JoinedColumn
+	(*Category)(nil),              // 10: sluice.model.v1.Category
+	(*Inspection)(nil),            // 11: sluice.model.v1.Inspection
+	(*Findings)(nil),              // 12: sluice.model.v1.Findings
+	(*Rename)(nil),                // 13: sluice.model.v1.Rename
+	(*AttemptID)(nil),             // 14: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 15: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 16: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*Split)(nil),                 // 18: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 19: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 20: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 21: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 22: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 23: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 24: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 25: sluice.model.v1.SortOrder
+	(*Encryption)(nil),            // 26: sluice.model.v1.Encryption
+	(*ColumnForm)(nil),            // 27: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 28: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	13, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	14, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	14, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	15, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
 	7,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	15, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	16, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
 	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
 	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	16, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	17, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
 	7,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	17, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	18, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
 	7,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	18, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	19, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
 	6,  // 14: sluice.model.v1.JobConf.deletes:type_name -> sluice.model.v1.FeedDeletes
-	19, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	12, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
-	20, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	21, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	22, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	23, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	24, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	9,  // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	20, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	13, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
+	21, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	22, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	23, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	24, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	25, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	10, // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
 	8,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	25, // 24: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
-	26, // 25: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	7,  // 26: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	17, // 27: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 28: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	27, // 29: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	9,  // 24: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
+	26, // 25: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
+	27, // 26: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	7,  // 27: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	18, // 28: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 29: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	28, // 30: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1790,7 +1850,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
