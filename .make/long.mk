@@ -74,14 +74,15 @@ row-histories: build test-modules tool-versitygw python/.venv/.tables $(OUTPUTS_
 	  -row-histories $(HISTORIES) -row-outputs '$(OUTPUTS)' -seed $(SEED)
 
 DATASETS ?= 200
+COPIES ?= 300
 
 # With SLUICE=PATH these two test another binary.
 UNEVEN_NEEDS = $(if $(filter file,$(origin SLUICE)),build) tool-duckdb python/.venv/.tables
 
 .PHONY: uneven uneven-sizes
-uneven: $(UNEVEN_NEEDS) test-modules system-java python/.venv/.spark ## Write DATASETS (200) uneven datasets, and let six engines judge the files
+uneven: $(UNEVEN_NEEDS) test-modules system-java python/.venv/.spark ## Write DATASETS (200) uneven datasets, run COPIES (300) copying jobs, and let six engines judge the files
 	$(IN_E2E) SLUICE_BIN=$(abspath $(SLUICE)) && go test -count=1 -timeout 6h -run TestUnevenData -v ./tables \
-	  -datasets $(DATASETS) -seed $(SEED) -uneven '$(ARGS)'
+	  -datasets $(DATASETS) -copies $(COPIES) -seed $(SEED) -uneven '$(ARGS)'
 uneven-sizes: $(UNEVEN_NEEDS) ## Only compare the sizes of these files with pyarrow's
 	SLUICE_BINARY=$(abspath $(SLUICE)) SLUICE_DUCKDB=$(BIN)/duckdb PYTHONPATH=python/src:python/tests \
 	  $(PYTHON) -m uneven --sizes-only --datasets $(DATASETS) --seed $(SEED) $(ARGS)

@@ -33,6 +33,11 @@ func (c *JobConf) GroupRows() int64 {
 	return c.ToTable.GroupRows
 }
 
+// StatesGroupSize reports whether the job or its table specifies the size of row groups.
+func (c *JobConf) StatesGroupSize() bool {
+	return c.Spec.RowGroupSize != 0 || (c.ToTable != nil && c.ToTable.StatedGroupBytes)
+}
+
 // CutForRows adapts the pieces of a job with RowGroupRows to that number, given the estimated encoded size of a row.
 // RowGroupBytes then ends no row group, and only determines how many of them are in memory at a time.
 func (c *JobConf) CutForRows(rowBytes float64) {

@@ -210,6 +210,9 @@ type Writing struct {
 	// Verbatim permits to copy row groups without decoding if all their rows belong to one partition. The content hash
 	// does not include these rows.
 	Verbatim bool `json:"verbatim,omitempty"`
+	// CopiedBytes extends Verbatim, for row groups of at most this size, to jobs with one partition, to another codec,
+	// and to some of the columns. It is 0 if a job replaces its input, and in the plans of releases up to 0.8.0.
+	CopiedBytes int64 `json:"copied_bytes,omitempty"`
 	// NewOutput is set if the job adds files to an output that has no data files yet.
 	NewOutput bool `json:"new_output,omitempty"`
 	// EmptyDir is the partition that gets the file of an output without rows. If it is "", the file is at the top.

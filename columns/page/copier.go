@@ -49,7 +49,7 @@ type CopyRules struct {
 
 // Copier decodes the pages of a column chunk, and makes new pages of the stored bytes of two kinds of them:
 //
-//   - A PLAIN page is valid in any column chunk of its leaf and its codec.
+//   - A PLAIN page is valid in any column chunk of its leaf and its codec. In version 2, its levels are spliced in.
 //   - A dictionary whose codes are 0, 1, 2, ... has the values of the first rows in PLAIN form. Only their levels are
 //     missing; see Codec.Splice.
 //
@@ -137,9 +137,9 @@ func (c *Copier) Begin(d *Decoder, h *Header, stored []byte, v *vector.Vector, n
 	dict := c.dict
 	c.dict = candidate{}
 	end := first + int64(h.NumValues)
-	suitable := h.Type == Data && first >= c.From && end <= c.To && !d.isLong(h) && !d.IsLarge(h)
+	suitable := first >= c.From && end <= c.To && !d.isLong(h) && !d.IsLarge(h)
 	isCoded := h.Encoding == parquet.Encodings.RLEDict || h.Encoding == parquet.Encodings.PlainDict
-	hasUsualLevels := d.maxDef == 0 || h.DefEncoding == parquet.Encodings.RLE
+	hasUsualLevels := d.maxDef == 0 || h.Type == DataV2 || h.DefEncoding == parquet.Encodings.RLE
 	switch {
 	case suitable && isCoded && dict.values != nil && end < int64(longLevels):
 		return c.codes(d, h, stored, v, dict)
@@ -211,9 +211,13 @@ func (c *Copier) plain(d *Decoder, h *Header, stored []byte, v *vector.Vector, f
 		p.Nulls = p.Rows - vector.CountPresent(def, d.maxDef)
 	}
 	values := d.seen.values
-	if c.shrinks(d.codec, stored, h.Uncompressed) {
+	switch {
+	case h.Type == DataV2: // its levels are not compressed
+		stored = stored[h.RepBytes+h.DefBytes:]
+		c.add(p, d.codecOf(h), c.levels(def, p.Nulls, d.maxDef), stored, len(values), values, d.width)
+	case c.shrinks(d.codec, stored, h.Uncompressed):
 		c.add(p, d.codec, nil, stored, h.Uncompressed, values, d.width)
-	} else {
+	default:
 		c.add(p, None, c.levels(def, p.Nulls, d.maxDef), values, len(values), values, d.width)
 	}
 	return nil
@@ -267,7 +271,7 @@ func (c *Copier) add(p Copied, codec Codec, levels, stored []byte, size int, val
 	c.Pages = append(c.Pages, p)
 }
 
-// seen is what a decoder has found in a page, if a Copier wants to know it.
+// seen is what a decoder has found in a page, if that is to be copied.
 type seen struct {
 	wanted bool
 	// values are the PLAIN values; nil if other bytes follow them.

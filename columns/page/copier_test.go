@@ -85,7 +85,7 @@ func copyChunk(t *testing.T, c *Copier, leaf *schema.Column, codec Codec, store 
 	d.Reset(leaf, codec)
 	v := vector.New(leaf)
 	for _, p := range pages {
-		stored := store(p.body)
+		stored := slices.Concat(p.body[:p.h.DefBytes], store(p.body[p.h.DefBytes:]))
 		p.h.Uncompressed, p.h.Compressed = len(p.body), len(stored)
 		if p.h.Type == Dictionary {
 			err = c.Dictionary(&d, &p.h, stored, false)
@@ -148,7 +148,7 @@ func TestWhichPagesAreCopied(t *testing.T) {
 		dict, n := dictionaryPage(v), a.NumPresent()
 		padded := func(p rawPage) rawPage { return rawPage{p.h, append(slices.Clone(p.body), make([]byte, 8)...)} }
 		second := func(p rawPage) rawPage {
-			p.h.Type = DataV2
+			p.h.Type, p.h.ValuesCompressed = DataV2, true
 			if leaf.MaxDefinitionLevel() > 0 {
 				p.h.DefBytes, p.body = int(binary.LittleEndian.Uint32(p.body)), p.body[4:]
 			}
@@ -173,6 +173,8 @@ func TestWhichPagesAreCopied(t *testing.T) {
 			"unused entries":         {[]rawPage{dict, codesPage(a, from(0)), plainPage(b)}, []string{"1500+1500"}},
 			"PLAIN between codes": {[]rawPage{dict, codesPage(a, from(0)), plainPage(a), codesPage(b, from(n))},
 				[]string{"1500+1500"}},
+			"version 2":           {[]rawPage{second(plainPage(a)), second(plainPage(b))}, []string{"0+1500", "1500+1500"}},
+			"codes in version 2":  {[]rawPage{dict, second(codesPage(v, from(0)))}, []string{"0+3000"}},
 			"a padded dictionary": {[]rawPage{padded(dict), codesPage(v, from(0))}, nil},
 		} {
 			for _, codec := range []Codec{None, Snappy, Zstd} {
@@ -180,11 +182,6 @@ func TestWhichPagesAreCopied(t *testing.T) {
 				if err != nil || !slices.Equal(got, c.want) {
 					t.Errorf("%s, %s, %s: copied %v, want %v: %v", leaf.PhysicalType(), codec, name, got, c.want, err)
 				}
-			}
-		}
-		for _, pages := range [][]rawPage{{second(plainPage(a))}, {dict, second(codesPage(v, from(0)))}} {
-			if got, err := copyChunk(t, copierOf(leaf, None), leaf, None, in(t, None), pages...); err != nil || got != nil {
-				t.Errorf("%s: pages of version 2 became %v: %v", leaf.PhysicalType(), got, err)
 			}
 		}
 	}

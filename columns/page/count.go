@@ -21,14 +21,20 @@ func (d *Decoder) Count(h *Header, stored []byte, v *vector.Vector) (rows, nulls
 	if err != nil {
 		return 0, 0, false, err
 	}
-	rows = h.NumValues
+	rows, nulls, inRow := d.countLevels(h.NumValues, rep, def)
+	return rows, nulls, !inRow, nil
+}
+
+// countLevels counts the rows and the nulls in n decoded levels, and reports whether they begin within a row.
+func (d *Decoder) countLevels(n int, rep, def []uint8) (rows, nulls int, inRow bool) {
+	rows = n
 	if d.maxRep > 0 {
 		rows = bytes.Count(rep, []byte{0})
 	}
 	if d.maxDef > 0 {
-		nulls = h.NumValues - vector.CountPresent(def, d.maxDef)
+		nulls = n - vector.CountPresent(def, d.maxDef)
 	}
-	return rows, nulls, h.NumValues == 0 || d.maxRep == 0 || rep[0] == 0, nil
+	return rows, nulls, len(rep) > 0 && rep[0] != 0
 }
 
 // levels decodes the levels of a page. In version 1 they are the beginning of the compressed data.

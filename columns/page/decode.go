@@ -278,13 +278,18 @@ func (d *Decoder) decompress(dst *[]byte, h *Header, stored []byte) error {
 	if d.codec == None && h.Uncompressed != len(stored) {
 		return corruptf("an uncompressed page claims %d bytes but has %d", h.Uncompressed, len(stored))
 	}
-	if d.seen.wanted && d.codec == Snappy {
-		if standardSnappy(dst, stored, h.Uncompressed) {
+	return d.expand(dst, d.codec, stored, h.Uncompressed)
+}
+
+// expand appends the size bytes that stored has in a codec.
+func (d *Decoder) expand(dst *[]byte, codec Codec, stored []byte, size int) error {
+	if d.seen.wanted && codec == Snappy {
+		if standardSnappy(dst, stored, size) {
 			return nil
 		}
 		d.seen.extended = true
 	}
-	out, err := d.codec.Decompress(*dst, stored, h.Uncompressed)
+	out, err := codec.Decompress(*dst, stored, size)
 	if err == nil {
 		*dst = out
 	}
@@ -294,23 +299,24 @@ func (d *Decoder) decompress(dst *[]byte, h *Header, stored []byte) error {
 // decompressV2 appends the values of a page of version 2. The levels before them are not compressed.
 func (d *Decoder) decompressV2(dst *[]byte, h *Header, values []byte) error {
 	size := h.Uncompressed - h.RepBytes - h.DefBytes
-	codec := d.codec
+	codec := d.codecOf(h)
 	switch {
 	case size < 0:
 		return corruptf("the levels of a page are longer than the page")
 	case len(values) == 0 && size == 0: // some writers store nothing for a page without values
 		return nil
-	case !h.ValuesCompressed && !d.Quirks.DeniedCodec:
-		codec = None
-	}
-	if codec == None && size != len(values) {
+	case codec == None && size != len(values):
 		return corruptf("an uncompressed page claims %d bytes but has %d", size, len(values))
 	}
-	out, err := codec.Decompress(*dst, values, size)
-	if err == nil {
-		*dst = out
+	return d.expand(dst, codec, values, size)
+}
+
+// codecOf returns the codec of the values of a page. In version 2 a page can do without that of its chunk.
+func (d *Decoder) codecOf(h *Header) Codec {
+	if h.Type == DataV2 && !h.ValuesCompressed && !d.Quirks.DeniedCodec {
+		return None
 	}
-	return err
+	return d.codec
 }
 
 // levelsV1 decodes the levels at the start of a page of version 1 and returns the rest of the page.

@@ -33,6 +33,18 @@ func (c Codec) Splice(dst, prefix, stored []byte, size int) (head, rest []byte, 
 // longLiteral is the tag of a Snappy literal whose length - 1 is in the next two bytes.
 const longLiteral = 61 << 2
 
+// longerLiteral is the tag of a literal whose length - 1 is in the next three bytes, and so at most maxLiteralBytes.
+const (
+	longerLiteral   = 62 << 2
+	maxLiteralBytes = 1 << 24
+)
+
+// appendOnlyLiteral appends the beginning of a Snappy block whose size bytes, at least one, follow uncompressed.
+func appendOnlyLiteral(dst []byte, size int) []byte {
+	dst = binary.AppendUvarint(dst, uint64(size))
+	return binary.LittleEndian.AppendUint32(dst, uint32(size-1)<<8|longerLiteral)
+}
+
 // spliceSnappy makes a block of the new length, one literal, and the old elements.
 func spliceSnappy(dst, prefix, stored []byte, size int) (head, rest []byte, ok bool) {
 	stated, n := binary.Uvarint(stored)

@@ -68,7 +68,9 @@ type leaf struct {
 	refused []uint8
 	convert converter
 	fits    func(v []byte) bool // reports whether a value can be converted; nil if all can
-	unfit   string              // the error text of a Step for a value that cannot be converted
+	// times is set if convert depends only on the step of a time.
+	times *hive.Times
+	unfit string // the error text of a Step for a value that cannot be converted
 	// misfit returns why a conversion of Apply refuses a value; nil for other leaves.
 	misfit func(v []byte) error
 	// missing means that the file does not have the leaf. The source is read only to determine where the groups that

@@ -160,7 +160,7 @@ func (r *leafReader) next(maxRows int) (*vector.Vector, error) {
 	switch {
 	case r.leaf.nulls:
 		r.fill(nil, v.NumLevels())
-	case r.leaf.convert != nil:
+	case r.leaf.convert != nil && !r.fillStep(v):
 		r.convert(v)
 	}
 	return &r.out, nil

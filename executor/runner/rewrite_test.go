@@ -20,6 +20,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/parquettest"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/dataset/verify"
@@ -225,7 +226,8 @@ func storedPages(t *testing.T, path string, group int) (bodies []byte) {
 	t.Helper()
 	f := openParquet(t, path)
 	for leaf := range f.Schema().NumColumns() {
-		ok, err := new(parquet.LeafReader).Stored(f, group, leaf, func(n int) []byte { return make([]byte, 0, n) },
+		how := parquet.Copying{Codec: page.Codec(f.RowGroup(group).Leaves[leaf].Codec), MaxPageBytes: 1 << 20}
+		ok, err := new(parquet.LeafReader).Stored(f, group, leaf, how,
 			func(p *parquet.StoredPage) error {
 				bodies = append(bodies, p.Bytes[len(p.Bytes)-p.Header.Compressed:]...)
 				return nil

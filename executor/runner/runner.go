@@ -233,7 +233,7 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	}
 	return write.Config{
 		Conf: r.Conf, Source: source, Rows: rows, Varies: r.computed, Attempt: r.Attempt, Resources: r.resources(r.dir()),
-		Progress: progress,
+		Progress: progress, TrustsPages: r.computed,
 		// The program that the rows come from often holds all of them in memory, so that little is left for the job.
 		SmallGroups: r.Source != nil && r.Conf.Spec.RowGroupSize == 0 && r.Conf.Spec.RowGroupRows == 0,
 	}, nil

@@ -146,7 +146,8 @@ func (r *attempt) splitTable(ctx context.Context, set *tableSet, conf *model.Job
 	before := set.rows
 	out, err := write.Fuse(ctx, write.Config{
 		Conf: own, Source: source, Rows: all.Rows, Attempt: r.Attempt, Resources: resources, KeepSchema: true,
-		Progress: func(rows, bytes int64) { r.progress(before+rows, set.bytes+bytes, 0) },
+		TrustsPages: true,
+		Progress:    func(rows, bytes int64) { r.progress(before+rows, set.bytes+bytes, 0) },
 	})
 	if err != nil {
 		return table{}, err
@@ -184,7 +185,7 @@ func (r *attempt) tableConf(conf model.JobConf, dir string) (model.JobConf, erro
 		conf.Format, conf.Compression = model.FormatArrow, "none"
 	}
 	conf.Spec = model.JobSpec{NoFsync: true}
-	conf.Verbatim = true // row groups are copied if their size is suitable
+	conf.Verbatim, conf.CopiedBytes = true, 0 // row groups are copied if their size is suitable
 	conf.Job = r.Conf.Job
 	conf.StagingDir = dir
 	conf.ShareToken = ""

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/apache/arrow-go/v18/parquet/compress"
@@ -244,6 +245,9 @@ func (f *File) WithNames(sc *schema.Schema, kv metadata.KeyValueMetadata, simpli
 	renamed.meta = &meta
 	return &renamed
 }
+
+// BySluice reports whether Sluice has written the file.
+func (f *File) BySluice() bool { return strings.HasPrefix(f.meta.createdBy, "sluice version ") }
 
 // CreatedBy is the name and the version of the file's writer.
 func (f *File) CreatedBy() string { return f.meta.createdBy }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
@@ -21,93 +22,206 @@ type StoredPage struct {
 	Nulls int // levels without a value
 	NaNs  page.NaNs
 	Bounds
+	// Examined is set if the page was decompressed. Its statistics then come from its values. Otherwise it has version 1
+	// and the codec of the copy.
+	Examined *page.Examined
 }
 
-// Bounds are the smallest and the largest value of a page or column chunk, from the file's statistics.
+// Copying describes the copy of a column chunk.
+type Copying struct {
+	Codec page.Codec
+	// MaxPageBytes limits the pages that are decompressed.
+	MaxPageBytes int
+	// Trusts states that the pages were just written, or that something else decodes them. They are then decompressed
+	// only to convert them.
+	Trusts bool
+	// Sample ends the chunk after its first page with a value, and examines all pages.
+	Sample bool
+	// Take, if set, allocates buffers for the stored pages, with room for n bytes each. The caller may write to them.
+	Take func(n int) []byte
+}
+
+// Bounds are the smallest and the largest value of a page or column chunk, in the order of its type.
 type Bounds struct {
 	Min, Max []byte // in PLAIN form, byte arrays without their length; both are nil if unknown
 	Loose    bool   // the bounds may have been shortened, so that they are not values
 }
 
-// errNotPlainly ends the reading of a chunk whose pages cannot be copied unchanged.
-var errNotPlainly = errors.New("its pages cannot be copied unchanged")
+// errNotPlainly ends the reading of a chunk whose pages cannot be copied.
+var errNotPlainly = errors.New("its pages cannot be copied")
 
-// Stored calls visit with the pages of column chunk leaf of row group rg, in order and still compressed. It checks
-// their CRCs. take allocates buffers for the pages, with room for n bytes each; visit may write to them.
+// Stored calls visit with the pages of column chunk leaf of row group rg, in order. It checks their CRCs.
 //
-// Stored decodes levels only if nothing else provides the number of rows and nulls: for a repeated leaf, and for a leaf
-// with nulls and without a page index. ok is false if the pages cannot be copied unchanged: they have version 2 or a
-// rare encoding, begin within a row, or are empty. visit may have been called before that is known.
-func (r *LeafReader) Stored(f *File, rg, leaf int, take func(n int) []byte,
-	visit func(p *StoredPage) error) (ok bool, err error) {
+// A copy gets a new CRC and a page index, which must not vouch for damaged bytes or wrong statistics. So a page is
+// examined unless it has a CRC, and bounds in the page index that can be trusted. Its nulls are counted unless Sluice
+// has done that.
+//
+// ok is false if the pages cannot be copied: they have a rare encoding, begin within a row, or are empty or too large.
+// visit may have been called before that is known.
+func (r *LeafReader) Stored(f *File, rg, leaf int, how Copying, visit func(p *StoredPage) error) (ok bool, err error) {
 	if err := r.Open(f, rg, leaf); err != nil {
 		return false, err
 	}
-	own := r.src.buf
-	defer func() { r.src.buf, r.src.take = own, nil }()
-	r.src.take = take
-	err = r.stored(visit)
+	if how.Take != nil {
+		own := r.src.buf
+		defer func() { r.src.buf, r.src.take = own, nil }()
+		r.src.take = how.Take
+	}
+	c := chunkCopy{LeafReader: r, Copying: how, info: &f.groups[rg].Leaves[leaf]}
+	c.floating = page.OrderOf(r.col).Floating()
+	c.examinesAll = how.Sample || how.Take == nil || how.Codec != page.Codec(c.info.Codec)
+	err = c.run(visit)
+	if c.hadLargePage {
+		r.dec.ReleaseBuffers()
+	}
 	if errors.Is(err, errNotPlainly) {
 		return false, nil
 	}
 	return err == nil, inputFailure(f.where(rg, leaf), err)
 }
 
-func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
+// chunkCopy is the state of Stored.
+type chunkCopy struct {
+	*LeafReader
+	Copying
+	info                  *LeafInfo
+	floating, examinesAll bool
+	hadLargePage          bool
+
+	index    []pageFacts
+	hasIndex bool // it was looked for
+	numPages int  // data pages before the current one
+	// dictionary decodes a dictionary that was passed on without that; otherwise it is nil.
+	dictionary func() error
+}
+
+func (c *chunkCopy) run(visit func(p *StoredPage) error) (err error) {
 	defer inputerr.RecoverInto(&err, "reading the column's pages")
-	info := &r.file.groups[r.rg].Leaves[r.leaf]
-	repeated := r.col.MaxRepetitionLevel() > 0
-	wrongCount := !repeated && info.NumValues != r.rowsLeft
-	if wrongCount || info.NumValues == 0 {
+	wrongCount := c.col.MaxRepetitionLevel() == 0 && c.info.NumValues != c.rowsLeft
+	if wrongCount || c.info.NumValues == 0 {
 		return errNotPlainly
 	}
-	floating := page.OrderOf(r.col).Floating()
-	index, err := r.file.pageIndex(r.rg, r.leaf)
-	if err != nil {
-		return err
-	}
-	nullsUnknown := index == nil && info.NullCount != 0 && r.col.MaxDefinitionLevel() > 0
-	count := repeated || nullsUnknown
-	for n := 0; r.src.left() > 0; {
-		h, body, err := r.src.next()
+	for c.src.left() > 0 {
+		h, body, err := c.src.next()
 		if err != nil {
 			return err
 		}
-		p := StoredPage{Header: h, Bytes: r.src.buf[r.src.last:r.src.from:r.src.from]}
+		p := StoredPage{Header: h, Bytes: c.src.buf[c.src.last:c.src.from:c.src.from]}
 		// Whether the page index has entries for empty pages depends on the writer.
-		if r.src.empty || !r.storedPlainly(&p.Header) {
+		if c.src.empty || !c.storedPlainly(&p.Header) {
 			return errNotPlainly
 		}
-		if floating {
-			if p.NaNs, err = r.nans(&p.Header, body); err != nil {
-				return err
-			}
+		if h.Type == page.Dictionary {
+			err = c.describeDictionary(&p, body)
+		} else {
+			err = c.describeData(&p, body)
+			c.numPages++
 		}
-		if h.Type == page.Data {
-			p.Rows = h.NumValues
-			if index != nil {
-				if n == len(index) || index[n].nulls > h.NumValues {
-					return errNotPlainly // the index is wrong, but the pages can still be correct
-				}
-				p.Nulls = index[n].nulls
-				p.Bounds = r.pageBounds(&index[n])
-				n++
-			}
-			if count {
-				var atRow bool
-				if p.Rows, p.Nulls, atRow, err = r.dec.Count(&h, body, &r.buf); err != nil {
-					return err
-				}
-				if !atRow {
-					return errNotPlainly
-				}
-			}
+		if err != nil {
+			return c.inPage(err)
 		}
-		if err := visit(&p); err != nil {
+		if err := visit(&p); err != nil || (c.Sample && p.Rows > 0 && p.Nulls < h.NumValues) {
 			return err
 		}
 	}
 	return nil
+}
+
+func (c *chunkCopy) describeDictionary(p *StoredPage, body []byte) error {
+	h := p.Header
+	if !c.examinesAll && (h.HasCRC || c.Trusts) && !c.floating {
+		c.dictionary = func() error { return c.dec.Dictionary(&h, body) }
+		return nil
+	}
+	if h.NumValues == 0 || !c.fits(&h) {
+		return errNotPlainly
+	}
+	x, err := c.dec.ExamineDictionary(&h, body, c.Codec)
+	if err == nil && c.floating && c.dec.LoneMinusZero() {
+		return errNotPlainly // see page.Order.AppendOtherZero
+	}
+	p.Examined = &x
+	return err
+}
+
+func (c *chunkCopy) describeData(p *StoredPage, body []byte) error {
+	h := &p.Header
+	if !c.examinesAll && h.Type == page.Data && (h.HasCRC || c.Trusts) {
+		if enough, err := c.describeAsStated(p, body); enough || err != nil {
+			return err
+		}
+	}
+	if !c.fits(h) {
+		return errNotPlainly
+	}
+	if decode := c.dictionary; decode != nil {
+		c.dictionary = nil
+		if err := decode(); err != nil {
+			return err
+		}
+	}
+	x, err := c.dec.Examine(h, body, c.Codec, &c.buf)
+	if err == nil && x.InRow {
+		return errNotPlainly
+	}
+	p.Rows, p.Nulls, p.NaNs = x.Rows, x.Nulls, x.NaNs
+	p.Bounds, p.Examined = Bounds{Min: x.Min, Max: x.Max}, &x
+	return err
+}
+
+// fits reports whether a page may be decompressed. Each of its slots takes about four bytes while it is examined.
+func (c *chunkCopy) fits(h *page.Header) bool {
+	size := max(h.Uncompressed, 4*h.NumValues)
+	c.hadLargePage = c.hadLargePage || size > 2*windowBytes
+	return size <= c.MaxPageBytes
+}
+
+// describeAsStated takes the statistics of a page from its file, and reports whether they are enough.
+func (c *chunkCopy) describeAsStated(p *StoredPage, body []byte) (enough bool, err error) {
+	h := &p.Header
+	if !c.hasIndex {
+		c.hasIndex = true
+		if c.index, err = c.file.pageIndex(c.rg, c.leaf); err != nil {
+			return false, err
+		}
+	}
+	trusts := c.Trusts || c.file.BySluice()
+	p.Rows = h.NumValues
+	switch {
+	case c.index == nil && !c.Trusts, !trusts && !c.hasPlainOrder():
+		return false, nil
+	case c.index == nil:
+	case c.numPages >= len(c.index) || c.index[c.numPages].nulls > h.NumValues:
+		return false, errNotPlainly // the index is wrong, but the pages can still be correct
+	default:
+		p.Nulls, p.Bounds = c.index[c.numPages].nulls, c.pageBounds(&c.index[c.numPages])
+	}
+	if !c.Trusts && p.Min == nil && p.Nulls < h.NumValues && page.OrderOf(c.col).Known() {
+		return false, nil
+	}
+	stated := p.Nulls
+	knowsNulls := c.col.MaxDefinitionLevel() == 0 || (trusts && (c.index != nil || c.info.NullCount == 0))
+	if c.col.MaxRepetitionLevel() > 0 || !knowsNulls {
+		var atRow bool
+		if p.Rows, p.Nulls, atRow, err = c.dec.Count(h, body, &c.buf); err != nil {
+			return false, err
+		}
+		if !atRow {
+			return false, errNotPlainly
+		}
+	}
+	if c.floating {
+		p.NaNs, err = c.nans(h, body)
+	}
+	wrongNulls := c.index != nil && (p.Nulls != stated || (c.col.MaxDefinitionLevel() == 0 && stated > 0))
+	return !wrongNulls, err
+}
+
+// hasPlainOrder reports whether writers agree on the bounds of the leaf. They differ on NaN and on the zeros, and may
+// cut decimals of a variable length as if they were texts.
+func (c *chunkCopy) hasPlainOrder() bool {
+	_, isDecimal := c.col.LogicalType().(schema.DecimalLogicalType)
+	return !c.floating && (!isDecimal || vector.Width(c.col) > 0)
 }
 
 // pageBounds returns the bounds of a page. A page index does not state which of its byte arrays are shortened.
@@ -124,30 +238,21 @@ func (r *LeafReader) pageBounds(p *pageFacts) Bounds {
 // them, so the values are decoded, unless the footer reports that there is no NaN. Dictionary codes are decoded only if
 // the dictionary has a NaN.
 func (r *LeafReader) nans(h *page.Header, body []byte) (page.NaNs, error) {
-	switch {
-	case h.Type == page.Dictionary:
-		if err := r.dec.Dictionary(h, body); err != nil {
-			return page.NaNs{}, err
-		}
-		if r.dec.LoneMinusZero() {
-			return page.NaNs{}, errNotPlainly // see page.Order.AppendOtherZero
-		}
-		return page.NaNs{}, nil
-	case r.file.groups[r.rg].Leaves[r.leaf].NoNaN:
+	if r.file.groups[r.rg].Leaves[r.leaf].NoNaN {
 		return page.NaNs{Counted: true}, nil
 	}
 	n, err := r.dec.CountNaNs(h, body, &r.buf)
 	return page.NaNs{Count: n, Counted: err == nil}, err
 }
 
-// storedPlainly reports whether Sluice could have written the page, and replaces deprecated names of its encoding.
+// storedPlainly reports whether a page has encodings that Sluice writes, and replaces their deprecated names.
 func (r *LeafReader) storedPlainly(h *page.Header) bool {
 	switch {
 	case h.Type == page.Dictionary:
 		h.Encoding = parquet.Encodings.Plain
 		return true
-	case h.Type != page.Data, r.col.MaxDefinitionLevel() > 0 && h.DefEncoding != parquet.Encodings.RLE,
-		r.col.MaxRepetitionLevel() > 0 && h.RepEncoding != parquet.Encodings.RLE:
+	case h.Type == page.Data && r.col.MaxDefinitionLevel() > 0 && h.DefEncoding != parquet.Encodings.RLE,
+		h.Type == page.Data && r.col.MaxRepetitionLevel() > 0 && h.RepEncoding != parquet.Encodings.RLE:
 		return false
 	case h.Encoding == parquet.Encodings.PlainDict:
 		h.Encoding = parquet.Encodings.RLEDict

@@ -47,7 +47,7 @@ func TestStoredPagesReportNaN(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got page.NaNs
-			taken, err := new(LeafReader).Stored(f, 0, 0, func(n int) []byte { return make([]byte, 0, n) },
+			taken, err := new(LeafReader).Stored(f, 0, 0, Copying{MaxPageBytes: 1 << 20},
 				func(p *StoredPage) error {
 					if p.Header.Type == page.Data {
 						got = p.NaNs

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/sample"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/tasks"
 	"github.com/sluice-engine/sluice/plan/tasks/groups"
 )
@@ -19,6 +20,9 @@ func (s *Survey) Conf(execution model.Execution) (model.JobConf, error) {
 	}
 	if err == nil && s.Table != nil {
 		err = s.Table.configure(&conf)
+	}
+	if s.purpose == schemas.ForFiles { // DuckDB writes the result of a query as the job needs it
+		tasks.PlanCopies(&s.Job, s.Schema.Input, s.Partitioning.AttemptMemory, &conf)
 	}
 	return conf, err
 }

@@ -5,7 +5,6 @@ package tasks
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -108,18 +107,6 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 		conf.CutForRows(rowBytes)
 	}
 	return conf, nil
-}
-
-// maxCopiedRows limits the rows of a row group that is copied without decoding. Its keys are verified in one batch,
-// which takes about 17 bytes for each row. The row groups that Sluice writes are below the limit.
-const maxCopiedRows = model.MaxRowGroupRows * 3 / 2
-
-// hasLongGroups reports whether a row group of the input has too many rows to be copied. The plan decides that, and not
-// each task, so that executors of all versions cut their pieces at the same rows.
-func (m *maker) hasLongGroups() bool {
-	return slices.ContainsFunc(m.schema.Input.Files, func(f layout.File) bool {
-		return !f.Records && slices.ContainsFunc(f.RowGroups, func(g layout.RowGroup) bool { return g.Rows > maxCopiedRows })
-	})
 }
 
 // packing returns the rules by which row groups are packed into splits.

@@ -90,6 +90,8 @@ type Chunk struct {
 	Loose    bool
 	// Final reports that Revise keeps the pages. Pieces do not store it.
 	Final bool
+	// Intact reports that the chunk has the rows of a large row group of the input. Pieces do not store it.
+	Intact bool
 	// revised reports that a map task has applied Revise. Unlike a final chunk, it gets the bounds that pieces lack.
 	revised bool
 	// Varied reports that the leaf has too many different values for a dictionary. An encoder that encodes the chunk

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
 )
@@ -53,10 +54,12 @@ func (e *Encoder) CopyRules() *page.CopyRules {
 	return e.rules
 }
 
-// usesDelta reports whether pages may have the encoding DELTA_BINARY_PACKED.
-func (e *Encoder) usesDelta() bool {
-	t := e.leaf.PhysicalType()
-	return e.o.Delta && (t == parquet.Types.Int32 || t == parquet.Types.Int64)
+func (e *Encoder) usesDelta() bool { return e.o.UsesDelta(e.leaf) }
+
+// UsesDelta reports whether the pages of a leaf may have the encoding DELTA_BINARY_PACKED.
+func (o *Options) UsesDelta(leaf *schema.Column) bool {
+	t := leaf.PhysicalType()
+	return o.Delta && (t == parquet.Types.Int32 || t == parquet.Types.Int64)
 }
 
 // AppendCopied closes the open page and adds a page that was made by CopyRules. The chunk then owns its bytes. If the

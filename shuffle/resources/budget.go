@@ -70,6 +70,9 @@ const (
 	Uncompressed Share = 16
 	// Batch is the part of Run for the rows that cannot be divided among runs: a batch, or a section of copied pages.
 	Batch Share = 4
+	// Intact is the part of Run for a row group that is copied as a whole, and ExaminedPage for one of its pages.
+	Intact       Share = 8
+	ExaminedPage Share = 1
 	// Piece is the part of Finishing from which a piece ends, if it is far larger than planned.
 	Piece Share = 4
 	// Codes is the part of Finishing from which the codes and dictionaries of an open row group end it.

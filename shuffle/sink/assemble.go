@@ -158,7 +158,8 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 
 // appendWhole is append for a piece that is not divided.
 func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
-	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() && (a.lacksMemoryFor(p) || a.endsBefore(a.w.sizeOf(p))) {
+	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() &&
+		(a.lacksMemoryFor(p) || a.endsBefore(a.w.sizeOf(p)) || a.endsBeforeIntact(&p)) {
 		a.enter()
 		if err := a.endGroup(); err != nil {
 			return false, err
@@ -202,7 +203,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 	piece := size - a.groupSize
 	a.groupSize = size
 	endsGroup := size+piece/2 >= a.w.cfg.Conf.RowGroupBytes || a.groupRows+p.Rows/2 >= model.MaxRowGroupRows ||
-		a.w.isOrderedGroup(p.Rows, piece) || a.w.standsAlone(a.first)
+		a.w.isOrderedGroup(p.Rows, piece) || a.w.standsAlone(a.first) || a.w.staysIntact(a.first)
 	endsGroup = endsGroup && a.w.endsBySize()
 	rest := p.Left - p.Rows
 	a.full = a.ends(a.file.pos+size, piece, rest)
@@ -227,7 +228,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 func (w *Writer) isOrderedGroup(rows, size int64) bool {
 	c := &w.cfg.Conf
 	isOrdered := len(c.SortBy) > 0 || c.Partitioning.Parts > 0
-	if !isOrdered || w.statesGroupSize() || c.PieceRows <= 0 || w.encodesAll() {
+	if !isOrdered || c.StatesGroupSize() || c.PieceRows <= 0 || w.encodesAll() {
 		return false
 	}
 	return rows*c.PieceBytes()/c.PieceRows >= c.RowGroupBytes/2 && size >= c.RowGroupBytes/4
@@ -238,7 +239,7 @@ func (w *Writer) isOrderedGroup(rows, size int64) bool {
 // done if the piece is very small, if common dictionaries could save 2 %, or if the size of row groups is the point.
 func (w *Writer) standsAlone(p *Piece) bool {
 	c := &w.cfg.Conf
-	if p == nil || p.Rows != c.PieceRows || w.statesGroupSize() || c.Partitioning.InPlace() {
+	if p == nil || p.Rows != c.PieceRows || c.StatesGroupSize() || c.Partitioning.InPlace() {
 		return false
 	}
 	size, entries := p.Size(), int64(0)
@@ -249,12 +250,6 @@ func (w *Writer) standsAlone(p *Piece) bool {
 	}
 	saved := entries - entries*size/max(c.RowGroupBytes, 1)
 	return c.PieceBytes() == c.RowGroupBytes && size >= c.RowGroupBytes/3 && entries > 0 && saved <= size/50
-}
-
-// statesGroupSize reports whether the job or its table specifies the size of row groups.
-func (w *Writer) statesGroupSize() bool {
-	c := &w.cfg.Conf
-	return c.Spec.RowGroupSize != 0 || (c.ToTable != nil && c.ToTable.StatedGroupBytes)
 }
 
 // KeepsPages reports whether the pages of a job's pieces usually become pages of its output. Map tasks then

@@ -41,6 +41,8 @@ type batch struct {
 	// bundle is the last batch of its bundle. Only that batch has groups.
 	bundle *batch
 	whole  bool // the batch is pure and seems to be a whole partition; see verbatim.go
+	// chunks has the leaves of a pure batch, by those of the input; nil if they are not made in advance.
+	chunks []pureLeaf
 }
 
 // rowOrder has the places of the rows of a batch. Its memory is used again for later batches.
@@ -66,10 +68,13 @@ const sortBytes = 2*8 + 3*4
 const keyCopies = 3
 
 // nextBatch takes the batch after last from the current row group of the queue.
-func (m *mapper) nextBatch(q *queue, last *batch) (*batch, error) {
+func (m *mapper) nextBatch(q *queue, last *batch) (_ *batch, err error) {
 	g := q.current()
-	b := &batch{number: last.number + 1, maybePure: q.row == 0 && m.maybePure(g)}
+	b := &batch{number: last.number + 1}
 	if q.row == 0 {
+		if b.maybePure, err = m.maybePure(g); err != nil {
+			return nil, err
+		}
 		g.copied = m.replacer != nil && m.replacer.copies(g)
 		if err := m.measure(g, b.maybePure || (g.copied && !m.replacer.hashes)); err != nil {
 			return nil, err
@@ -90,8 +95,8 @@ func (m *mapper) nextBatch(q *queue, last *batch) (*batch, error) {
 	b.valueSize = g.sizeOf(q.row, rows)
 	b.size.rows = rows
 	b.size.memory = b.valueSize.all.Decoded + rows*(keyBytes+orderBytes)
-	if b.maybePure { // it is not decompressed
-		b.size.memory = rows * (g.Bytes/g.Rows + 1 + orderBytes)
+	if b.maybePure { // it stays compressed
+		b.size.memory = rows * (g.intact.bytes/g.Rows + 1 + orderBytes)
 	}
 	if d := m.replacer; d != nil {
 		b.maybePure = g.copied && !d.hashes

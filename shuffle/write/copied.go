@@ -79,7 +79,7 @@ func (u *leafUnit) gatherCopying(ctx context.Context, g pages.Gathering) error {
 	var view vector.Vector
 	var copied []page.Copied // of the decoded batches, until they are appended
 	next := int64(0)         // the first row of the row group that was not appended; it can be in a later batch
-	return u.each(ctx, nil, func(b *batch, d *decoded) error {
+	return u.each(ctx, func(b *batch) error { return u.appendPure(g, b) }, func(b *batch, d *decoded) error {
 		copied = append(copied, d.copied...)
 		v, to := d.vec, b.Groups[0]
 		if b.first == 0 {

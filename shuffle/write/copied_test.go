@@ -124,7 +124,17 @@ func compact(t *testing.T, c job) (written []byte, out model.WriteOutput) {
 	if len(staged) != 1 || out.Hash.Rows != c.Split.Rows || c.Buffers.InUse() != 0 {
 		t.Fatalf("files %v, %d hashed rows, %d bytes in use", staged, out.Hash.Rows, c.Buffers.InUse())
 	}
-	_, got := parquettest.Read(t, staged[0])
+	sameSmallRows(t, c, staged[0])
+	if written, err = os.ReadFile(staged[0]); err != nil {
+		t.Fatal(err)
+	}
+	return written, out
+}
+
+// sameSmallRows compares the rows of a file with those of the input.
+func sameSmallRows(t *testing.T, c job, path string) {
+	t.Helper()
+	_, got := parquettest.Read(t, path)
 	for i, chunk := range c.Split.Chunks {
 		_, want := parquettest.Read(t, chunk.Path)
 		for leaf := range want {
@@ -136,10 +146,6 @@ func compact(t *testing.T, c job) (written []byte, out model.WriteOutput) {
 			}
 		}
 	}
-	if written, err = os.ReadFile(staged[0]); err != nil {
-		t.Fatal(err)
-	}
-	return written, out
 }
 
 // copiedFiles returns, for each leaf, the files whose first page has its compressed bytes in an output.

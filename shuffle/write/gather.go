@@ -101,6 +101,7 @@ func (m *mapper) endRun(r *run) {
 		}
 		m.keys.orders.Put(b.rowOrder, 0)
 		b.rowOrder, b.hash = nil, nil
+		b.chunks = nil
 		b.group, b.values = nil, nil // the last batch stays in the list
 	}
 	m.last = r.last()

@@ -243,6 +243,9 @@ func (k *keyStage) group(b *batch) {
 		groupBundle([]*batch{b})
 		b.grouped = true
 	}
+	if b.pure() {
+		k.m.copyAhead(b)
+	}
 	for i, d := range b.values {
 		if output := k.m.outputs[k.leaves[i]]; output < 0 || b.pure() {
 			d.release()

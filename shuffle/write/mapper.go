@@ -62,7 +62,8 @@ type mapper struct {
 
 	// sorter is nil until rows need an order.
 	sorter        *sorter
-	copying       bool // see copied.go
+	copying       bool                  // see copied.go
+	verdicts      map[chunkKind]verdict // only the feed uses it; see intact.go
 	pausedReaders pausedReaders
 	collected     parallel.Spares[block.Collected] // memory for the rows of one leaf
 	bundles       parallel.Spares[block.Bundle]    // memory for a bundle of one leaf
@@ -95,7 +96,7 @@ type leaf struct {
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
 		attempt: a, files: files, last: new(batch), readers: newReaders(a.Threads),
-		pausedReaders: pausedReaders{limit: a.Budget(resources.Paused)},
+		pausedReaders: pausedReaders{limit: a.Budget(resources.Paused)}, verdicts: map[chunkKind]verdict{},
 	}
 	if a.replacer != nil {
 		m.readers = a.replacer.readers

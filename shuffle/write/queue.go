@@ -37,6 +37,7 @@ type rowGroup struct {
 	keys []*leafReader
 	// copied reports that a replacer copies the pages, so that the rows are not gathered.
 	copied bool
+	intact intact // set if the row group may be pure
 }
 
 // extent is a part of a row group.

@@ -26,6 +26,16 @@ type leafReader struct {
 	dict *vector.Dictionary
 }
 
+// stored returns the reader for the stored pages of a leaf.
+func (r *leafReader) stored() *parquet.LeafReader {
+	rd, ok := r.rd.(*parquet.LeafReader)
+	if !ok {
+		rd = new(parquet.LeafReader)
+		r.rd = rd
+	}
+	return rd
+}
+
 // releaseBuffers releases memory that only decoding needs, until the next run continues in the row group.
 func (r *leafReader) releaseBuffers() {
 	if rd, ok := r.rd.(input.Holder); ok {
@@ -74,11 +84,9 @@ func (p *readers) put(r *leafReader) {
 	p.unused.Put(r, p.maxIdle)
 }
 
-// read sets vec to the rows of the extent. The extent must begin its row group, or follow the previous one.
-func (r *leafReader) read(e extent) error { return r.readCopying(e, nil) }
-
-// readCopying is read with a copier, which may be nil. It gets pages only if the rows are the stored ones: no value or
-// level is converted, and no row is left out.
+// readCopying sets vec to the rows of the extent, which must begin its row group, or follow the previous one. The
+// copier, which may be nil, gets pages only if the rows are the stored ones: no value or level is converted, and no
+// row is left out.
 func (r *leafReader) readCopying(e extent, c *page.Copier) (err error) {
 	defer e.group.meter.Part(resources.Reading, time.Now())
 	if r.group != e.group {

@@ -3,7 +3,6 @@ package write
 import (
 	"context"
 	"errors"
-	"io"
 	"math"
 	"time"
 
@@ -53,7 +52,8 @@ func (r *rewrite) newReplacer(c Config, crew *parallel.Crew, old *files.Old, num
 	conf.InputSchema = old.Schema
 	conf.Partitioning = model.Partitioning{Kind: model.PartitionNone}
 	conf.PieceRows = math.MaxInt64 / 2 // pieces end with their row groups
-	conf.Verbatim = false
+	conf.Verbatim, conf.CopiedBytes = false, 0
+	c.TrustsPages = d.hashes
 	var err error
 	if d.attempt, err = newAttempt(c, pages.Fused); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (d *replacer) chunkLimit() int64 { return d.Budget(resources.Pages) }
 
 // copies reports whether the pages of a row group are copied.
 func (d *replacer) copies(g *rowGroup) bool {
-	if _, untouched := g.Leaves.(storedGroup); !untouched || !d.keepsCodec {
+	if _, untouched := g.Leaves.(storedGroup); !untouched || !d.keepsCodec || d.Conf.Spec.CompressionLevel != 0 {
 		return false
 	}
 	for _, leaf := range d.old.File.RowGroup(g.Index).Leaves {
@@ -175,52 +175,20 @@ func (d *replacer) writeCopy(g *rowGroup) error {
 			sizes[leaf] += stored[source].Compressed
 		}
 	}
-	all := &batch{extent: extent{group: g, rows: int(g.Rows)}}
 	return d.write(sink.Group{Rows: g.Rows, Sizes: sizes, Load: func(leaf int) (block.Chunk, error) {
 		l := d.m.leaves[leaf]
 		r := d.m.readers.get(l.input)
 		defer d.m.readers.put(r)
-		c, ok, err := d.m.copyStored(l, all, r)
+		c, ok, err := d.m.copyStored(l, g, r)
 		if ok || err != nil {
 			c.OwnCategories = d.categories[leaf].Pandas && !stored[leaf].AllDict
 			return c, err
 		}
-		if c, err = d.encodeLeaf(g, l, r); err != nil {
+		if c, err = d.m.encodeLeaf(g, l, r, d.crew); err != nil {
 			return c, err
 		}
 		return d.withCategories(g, leaf, c)
 	}})
-}
-
-// encodeLeaf makes a chunk of a leaf whose pages cannot be copied.
-func (d *replacer) encodeLeaf(g *rowGroup, l *leaf, r *leafReader) (c block.Chunk, err error) {
-	if r.rd, err = g.Leaves.ReadLeaf(l.input, r.rd); err != nil {
-		return c, err
-	}
-	fits := func(_ int64, s valueSize) bool { return s.widest.Decoded <= batchBytes }
-	var open block.Open
-	err = block.NewEncoder(l.Column(), d.encoding).Encode(d.crew, func(s block.Session) error {
-		for row := int64(0); ; {
-			rows := max(g.rowsWithin(row, DefaultBatchRows, fits), 1)
-			row += rows
-			v, err := r.rd.Next(int(rows))
-			if errors.Is(err, io.EOF) {
-				c, err = s.Finish(&open)
-				return err
-			}
-			if err != nil {
-				return err
-			}
-			values, err := s.Rows(v)
-			if err == nil {
-				err = values.AppendAll(&open)
-			}
-			if err != nil {
-				return err
-			}
-		}
-	})
-	return c, err
 }
 
 func (d *replacer) write(g sink.Group) error {

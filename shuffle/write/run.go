@@ -56,6 +56,9 @@ func (m *mapper) isFull(r *run, times int64) bool {
 	if m.sorter != nil {
 		return r.leafBytes >= times*sortedLeafBytes
 	}
+	if b := r.last(); b.maybePure && m.Conf.CopiedBytes > 0 && !b.group.Alone {
+		return true // other threads copy later row groups anyway, and these get its memory sooner
+	}
 	limit := int64(math.MaxInt64) // the first run shows how many partitions there are
 	if m.inRows > 0 || len(m.keys.leaves) == 0 {
 		limit = max(runBytes, int64(len(m.partitions))*partitionRunBytes)

@@ -2,7 +2,8 @@ package write
 
 import (
 	"bytes"
-	"hash/crc32"
+	"errors"
+	"io"
 	"time"
 
 	"github.com/sluice-engine/sluice/columns/page"
@@ -13,10 +14,11 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/resources"
+	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
 // A row group is pure if all of its rows belong to one partition. If it is also large enough for a row group of the
-// output, its pages are copied without decompressing them, as one piece.
+// output, its pages are copied without making vectors of their values, as one piece.
 //
 // The footer can only suggest that a row group is pure: its bounds may be shortened, and they do not include NaN. So
 // the key columns are read to verify it. That is cheap, because they are usually a small part of the columns.
@@ -36,28 +38,38 @@ type storedGroup interface {
 	// Mostly reports whether most of the row group is in a codec. Column chunks that the codec would not make smaller
 	// are stored uncompressed; they count if any other chunk is in the codec.
 	Mostly(codec page.Codec) bool
-	// Bounds and Stored are described at parquet.File and parquet.LeafReader. ok is false if the leaf is not stored in
-	// the file as the job needs it, or is in another codec. An uncompressed chunk is also accepted. used is its codec.
+	// Chunk describes the chunk from which a leaf gets its values; nil if there is none. Bounds and Stored apply only if
+	// the values are as stored.
+	Chunk(leaf int) (info *parquet.LeafInfo, asStored bool)
+	// BySluice, Bounds and Stored are described at parquet.File and parquet.LeafReader.
+	BySluice() bool
 	Bounds(leaf int) parquet.Bounds
-	Stored(leaf int, codec page.Codec, r *parquet.LeafReader, take func(n int) []byte,
-		visit func(p *parquet.StoredPage) error) (used page.Codec, ok bool, err error)
+	Stored(leaf int, r *parquet.LeafReader, how parquet.Copying, visit func(p *parquet.StoredPage) error) (bool, error)
 }
 
 // maybePure reports whether a row group may be pure and has a suitable size.
-func (m *mapper) maybePure(g *rowGroup) bool {
+func (m *mapper) maybePure(g *rowGroup) (bool, error) {
 	conf := &m.Conf
-	size := g.Bytes
 	stored, ok := g.Leaves.(storedGroup)
 	if !ok || !conf.Verbatim || m.keys.sorts() || m.resumes() || m.hasBands() || conf.Spec.MaxRowsPerFile > 0 {
-		return false
+		return false, nil
 	}
-	tooSmall := size < conf.RowGroupBytes*minStoredThirds/3 && !g.Alone
-	tooLarge := size > min(conf.RowGroupBytes*maxStoredFactor, conf.TargetFileBytes/storedPerFile)
-	if tooSmall || tooLarge {
-		return false
+	asIs := m.suitsAsItIs(g, stored)
+	if conf.CopiedBytes == 0 {
+		g.intact.bytes = g.Bytes
+		return asIs, nil
 	}
-	if !stored.Mostly(m.encoding.Codec) {
-		return false // its columns would have to be decoded, but pure row groups are not hashed
+	return m.staysIntact(g, stored, asIs)
+}
+
+// suitsAsItIs reports whether a row group has the size and the codec of the output, and constant keys. All plans copy
+// such row groups, so executors of several releases must agree on them.
+func (m *mapper) suitsAsItIs(g *rowGroup, stored storedGroup) bool {
+	conf := &m.Conf
+	tooSmall := g.Bytes < conf.RowGroupBytes*minStoredThirds/3 && !g.Alone
+	tooLarge := g.Bytes > min(conf.RowGroupBytes*maxStoredFactor, conf.TargetFileBytes/storedPerFile)
+	if tooSmall || tooLarge || !stored.Mostly(m.encoding.Codec) {
+		return false
 	}
 	for _, leaf := range m.keys.leaves[:m.keys.assigned] {
 		if s := stored.Stats(leaf); s.Nulls != 0 || s.Min == nil || !bytes.Equal(s.Min, s.Max) {
@@ -108,7 +120,7 @@ func (u *leafUnit) appendPure(g pages.Gathering, b *batch) error {
 	if b.whole {
 		return nil
 	}
-	c, err := u.pureChunk(u.leaf, b, u.crew)
+	c, err := u.takePure(u.leaf, b)
 	if err != nil {
 		return err
 	}
@@ -120,81 +132,76 @@ func (m *mapper) pureChunk(l *leaf, b *batch, crew *parallel.Crew) (block.Chunk,
 	r := m.readers.get(l.input)
 	defer m.readers.put(r)
 	began := time.Now()
-	c, ok, err := m.copyStored(l, b, r)
+	c, ok, err := m.copyStored(l, b.group, r)
 	m.Meter.Part(resources.Reading, began)
-	if ok || err != nil {
-		return c, err
+	if !ok && err == nil {
+		c, err = m.encodeLeaf(b.group, l, r, crew)
 	}
-	if err := r.read(b.extent); err != nil {
-		return block.Chunk{}, err
+	if !ok && err == nil && m.rules.AnyCut && sink.KeepsPages(&m.Conf) { // the sink has fewer threads for that
+		err = block.Revise(l.Column(), m.encoding, &c)
 	}
-	return block.EncodeChunk(l.Column(), m.encoding, crew, r.vec)
+	c.Intact = m.Conf.CopiedBytes > 0
+	return c, err
 }
 
 // copyStored makes a chunk from the stored pages of a row group. ok is false if they cannot be copied.
-func (m *mapper) copyStored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok bool, err error) {
-	g, ok := b.group.Leaves.(storedGroup)
+func (m *mapper) copyStored(l *leaf, g *rowGroup, r *leafReader) (c block.Chunk, ok bool, err error) {
+	stored, ok := g.Leaves.(storedGroup)
+	if !ok || (g.intact.encoded != nil && g.intact.encoded[l.input]) {
+		return c, false, nil
+	}
+	info, ok := stored.Chunk(l.input)
 	if !ok {
 		return c, false, nil
 	}
-	c = block.Chunk{Rows: int64(b.rows), Final: true}
-	rd, ok := r.rd.(*parquet.LeafReader)
-	if !ok {
-		rd = new(parquet.LeafReader)
-		r.rd = rd
+	o := m.encoding
+	o.Codec = m.copiedCodec(g, info)
+	adopter := block.NewAdopter(l.Column(), o)
+	how := parquet.Copying{Codec: o.Codec, MaxPageBytes: m.maxPageBytes(), Trusts: m.TrustsPages || m.Conf.RecordOutput()}
+	if o.Codec == page.Codec(info.Codec) {
+		how.Take = adopter.Take
+	} else if m.Conf.CopiedBytes == 0 {
+		return c, false, nil
 	}
-	rows := 0
-	take := func(n int) []byte {
-		b := m.Buffers.Get(n)
-		c.Buffers = append(c.Buffers, b)
-		return b
-	}
-	c.Codec, ok, err = g.Stored(l.input, m.encoding.Codec, rd, take, func(p *parquet.StoredPage) error {
-		h := &p.Header
-		start := len(p.Bytes) - h.Compressed
-		body := p.Bytes[start:]
-		if !h.HasCRC {
-			h.CRC = crc32.ChecksumIEEE(body)
-		}
-		var head [64]byte
-		h.NaNs = p.NaNs
-		header := page.AppendHeader(head[:0], h)
-		out := block.Page{
-			HeaderLen: len(header), Dictionary: h.Type == page.Dictionary, Encoding: h.Encoding, Levels: h.NumValues,
-			Rows: p.Rows, Nulls: p.Nulls, Uncompressed: len(header) + h.Uncompressed, Min: p.Min, Max: p.Max, Loose: p.Loose,
-			NaNs: p.NaNs,
-		}
-		if start >= len(header) { // the new header fits in the place of the old one
-			out.Bytes, out.Shared = p.Bytes[start-len(header):], true
-			copy(out.Bytes, header)
-		} else {
-			out.Bytes = append(append(m.Buffers.Get(len(header)+len(body)), header...), body...)
-		}
-		if !out.Dictionary {
-			c.Levels += int64(h.NumValues)
-			c.Nulls += int64(p.Nulls)
-			rows += p.Rows
-		}
-		c.Pages = append(c.Pages, out)
-		return nil
-	})
-	if err != nil || !ok || rows != b.rows || !c.CodesFirst() {
-		c.Recycle(m.Buffers)
-		return c, false, err
-	}
-	if m.Conf.ToTable != nil { // the counts and bounds of a table's files come from their values
+	ok, err = stored.Stored(l.input, r.stored(), how, adopter.Add)
+	c, examined := adopter.Finish(func() parquet.Bounds { return stored.Bounds(l.input) })
+	ok = ok && c.Rows == g.Rows && c.CodesFirst()
+	if ok && !examined && m.Conf.ToTable != nil { // the counts and bounds of a table's files come from their values
 		ok = block.Restate(l.Column(), &c)
-		if !ok {
-			c.Recycle(m.Buffers)
+	}
+	if !ok {
+		c.Recycle(m.Buffers)
+	}
+	return c, ok, err
+}
+
+// encodeLeaf makes a chunk of a leaf whose pages cannot be copied.
+func (m *mapper) encodeLeaf(g *rowGroup, l *leaf, r *leafReader, crew *parallel.Crew) (c block.Chunk, err error) {
+	if r.rd, err = g.Leaves.ReadLeaf(l.input, r.rd); err != nil {
+		return c, err
+	}
+	fits := func(_ int64, s valueSize) bool { return s.widest.Decoded <= batchBytes }
+	var open block.Open
+	err = block.NewEncoder(l.Column(), m.encoding).Encode(crew, func(s block.Session) error {
+		for row := int64(0); ; {
+			rows := max(g.rowsWithin(row, DefaultBatchRows, fits), 1)
+			row += rows
+			v, err := r.rd.Next(int(rows))
+			if errors.Is(err, io.EOF) {
+				c, err = s.Finish(&open)
+				return err
+			}
+			if err != nil {
+				return err
+			}
+			values, err := s.Rows(v)
+			if err == nil {
+				err = values.AppendAll(&open)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		return c, ok, nil
-	}
-	if c.Nulls == c.Levels { // some writers state bounds for a list without elements
-		return c, true, nil
-	}
-	all := g.Bounds(l.input)
-	c.Min = all.Min
-	c.Max = all.Max
-	c.Loose = all.Loose
-	return c, true, nil
+	})
+	return c, err
 }

@@ -68,6 +68,8 @@ type Config struct {
 	// Varies states that the source of another attempt can have other rows, or the same ones in another order. Fuse then
 	// does not continue after the files that an interrupted attempt has finished.
 	Varies bool
+	// TrustsPages states that copied pages need no check, because a program has just written them, or will decode them.
+	TrustsPages bool
 	// SliceRows is that of model.Split, for Fuse.
 	SliceRows int64
 

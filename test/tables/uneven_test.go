@@ -15,6 +15,7 @@ import (
 
 var (
 	numDatasets = flag.Int("datasets", 104, "the number of datasets of TestUnevenData")
+	numCopies   = flag.Int("copies", 20, "the number of its further jobs that copy column chunks")
 	unevenArgs  = flag.String("uneven", "", "further arguments for python/tests/uneven, such as --threads 32")
 )
 
@@ -33,7 +34,7 @@ func TestUnevenData(t *testing.T) {
 	k.env = append(k.env, "SLUICE_BINARY="+k.sluice, "PYSPARK_PYTHON="+python,
 		fmt.Sprintf("PYTHONPATH=%[1]s/python/src:%[1]s/python/tests:%[1]s/test/tables/kit", root))
 	args := []string{"-m", "uneven", "--trino", trino, "--seed", fmt.Sprint(*firstSeed),
-		"--datasets", fmt.Sprint(*numDatasets)}
+		"--datasets", fmt.Sprint(*numDatasets), "--copies", fmt.Sprint(*numCopies)}
 	run(t, k.env, python, append(args, strings.Fields(*unevenArgs)...)...)
 }
 

@@ -113,6 +113,13 @@ func (t *Transform) Apply(buf, v []byte) (result []byte, null bool, err error) {
 	return t.to.appendInteger(buf, t.timePart(t.from.integer(v))), false, nil
 }
 
+// SamePeriod reports whether the transform is a part of times, and has one result for two values. It then has that
+// result for all values between them.
+func (t *Transform) SamePeriod(a, b []byte) bool {
+	isPart := t.name == Year || t.name == Month || t.name == Day || t.name == Hour
+	return isPart && t.timePart(t.from.integer(a)) == t.timePart(t.from.integer(b))
+}
+
 // hash returns the hash of Appendix B of the specification. It does not change when the type of a column is promoted.
 func (t *Transform) hash(v []byte) uint32 {
 	switch t.from.kind {

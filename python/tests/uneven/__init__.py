@@ -2,6 +2,7 @@
 
     values.py, data.py      the generator; it depends on no other module here
     ways.py, cluster.py     the jobs that write a dataset
+    copies.py               the jobs that copy column chunks, and the five writers of their inputs
     questions.py            filters, minima and maxima, with their right answers
     judges.py, jvm.py       the readers that answer them
     structure.py, thrift.py the order of pages, the bounds and the recorded order of rows

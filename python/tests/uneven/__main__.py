@@ -13,15 +13,19 @@ from pathlib import Path
 
 import catalog
 
-from . import cluster, sizes, structure, ways
+from . import cluster, copies, sizes, structure, ways
 from .judges import LIBRARIES
 from .jury import Jury
+
+# From this number of jobs on, most of them must copy some rows.
+MIN_COPIES = 10
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="uneven", description=__doc__)
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--datasets", type=int, default=len(ways.WAYS), help="the number of seeds")
+    parser.add_argument("--copies", type=int, default=0, help="the number of further jobs that copy column chunks")
     parser.add_argument("--only", type=int, nargs="+", metavar="SEED", help="run these seeds instead")
     parser.add_argument("--threads", type=int, help="of each job and executor; by default the seed selects 1 to 3")
     parser.add_argument("--sizes-only", action="store_true", help="run no judge")
@@ -44,6 +48,12 @@ def start(options: argparse.Namespace, work: Path, stack: ExitStack) -> tuple[wa
     return ways.Site(coordinator, jvm.CATALOG, jvm.WAREHOUSE, options.threads), Jury(judges)
 
 
+def print_result(title: str, began: float, job: ways.Job, faults: list[str]) -> None:
+    print(f"{'FAIL' if faults else 'ok  '} {title}, {time.monotonic() - began:.1f} s", flush=True)
+    if faults:
+        print("\n".join(f"     {line}" for line in [*job.commands, *faults]), flush=True)
+
+
 def run(options: argparse.Namespace, work: Path, site: ways.Site, jury: Jury) -> list[str]:
     """Runs all seeds, also after a failure, and returns a summary of the faults."""
     comparisons, failed = [], []
@@ -60,16 +70,41 @@ def run(options: argparse.Namespace, work: Path, site: ways.Site, jury: Jury) ->
             faults = [] if options.sizes_only else [*structure.faults(job), *jury.faults(job)]
         except Exception:
             faults = [traceback.format_exc()]
-        print(f"{'FAIL' if faults else 'ok  '} {title}, {time.monotonic() - began:.1f} s", flush=True)
+        print_result(title, began, job, faults)
         if faults:
             failed.append(seed)
-            print("\n".join(f"     {line}" for line in [*job.commands, *faults]), flush=True)
         if not options.keep:
             shutil.rmtree(work / str(seed))
             if job.out.exists():
                 shutil.rmtree(job.out)
     summary = [f"seeds {' '.join(map(str, failed))}"] if failed else []
-    return summary + sizes.report(comparisons, options.worst) + ([] if options.sizes_only else jury.report())
+    return summary + (sizes.report(comparisons, options.worst) if comparisons else [])
+
+
+def run_copies(options: argparse.Namespace, work: Path, site: ways.Site, jury: Jury) -> list[str]:
+    """Runs the jobs that copy column chunks, and returns a summary of the faults."""
+    failed, num_copying = [], 0
+    for seed in range(options.seed, options.seed + options.copies):
+        began, directory = time.monotonic(), work / f"copies-{seed}"
+        job = copies.CopyingJob(
+            copies.draw_data(seed, copies.WRITERS if options.trino else copies.WITHOUT_JAVA), site, directory
+        )
+        try:
+            job.write()
+            faults = [*structure.faults(job), *(f for path in job.files() for f in copies.page_faults(path))]
+            faults += jury.faults(job)
+        except Exception:
+            faults = [traceback.format_exc()]
+        num_copying += job.copied_rows > 0
+        print_result(f"copies {seed}, {job.title}, {job.copied_rows / len(job.data.rows):.0%} copied", began, job, faults)
+        if faults:
+            failed.append(seed)
+        if not options.keep:
+            shutil.rmtree(directory)
+    summary = [f"copies {' '.join(map(str, failed))}"] if failed else []
+    if options.copies >= MIN_COPIES and 2 * num_copying < options.copies:
+        summary.append(f"only {num_copying} of {options.copies} jobs have copied rows, so they test too little")
+    return summary
 
 
 def main() -> int:
@@ -78,7 +113,9 @@ def main() -> int:
         if options.keep:
             options.keep.mkdir(parents=True)
         work = Path(options.keep or stack.enter_context(tempfile.TemporaryDirectory(prefix="uneven-"))).resolve()
-        faults = run(options, work, *start(options, work, stack))
+        site, jury = start(options, work, stack)
+        faults = run(options, work, site, jury) + run_copies(options, work, site, jury)
+        faults += [] if options.sizes_only else jury.report()
     for fault in faults:
         print("FAIL", fault)
     return 1 if faults else 0

@@ -105,6 +105,11 @@ class Job:
     def files(self) -> list[Path]:
         return sorted({path for path in self.out.rglob("*.parquet") if path.parent.name != "_delta_log"} - self.replaced)
 
+    def link_files(self) -> None:
+        self.flat.mkdir()
+        for i, path in enumerate(self.files()):
+            os.link(path, self.flat / f"{i:03}.parquet")
+
 
 def fused(job: Job) -> None:
     job.repartition(**job.layout())
@@ -242,6 +247,4 @@ def prepare(seed: int, site: Site, directory: Path) -> Job:
 def write(job: Job) -> None:
     """Writes the output."""
     way_of(job.data.seed)(job)
-    job.flat.mkdir()
-    for i, path in enumerate(job.files()):
-        os.link(path, job.flat / f"{i:03}.parquet")
+    job.link_files()

@@ -273,19 +273,22 @@ func (g *parquetGroup) Mostly(codec page.Codec) bool {
 	return in > 0 && 2*(in+stored) > all
 }
 
-// Stored passes the stored pages of a leaf to visit; see parquet.LeafReader.Stored. ok is false if the leaf is not
-// stored in the file as the job needs it, or is in another codec. An uncompressed chunk is also accepted. used is its
-// codec.
-func (g *parquetGroup) Stored(leaf int, codec page.Codec, r *parquet.LeafReader, take func(n int) []byte,
-	visit func(p *parquet.StoredPage) error) (used page.Codec, ok bool, err error) {
-	source, ok := g.file.AsStored(leaf)
-	if !ok {
-		return used, false, nil
+// Chunk describes the stored chunk from which a leaf gets its values; nil if there is none. asStored reports that the
+// values need no conversion.
+func (g *parquetGroup) Chunk(leaf int) (info *parquet.LeafInfo, asStored bool) {
+	source := g.file.Source(leaf)
+	if source < 0 {
+		return nil, false
 	}
-	used = page.Codec(g.file.RowGroup(g.index).Leaves[source].Codec)
-	if used != codec && used != page.None {
-		return used, false, nil
-	}
-	ok, err = r.Stored(g.file.File, g.index, source, take, visit)
-	return used, ok, err
+	_, asStored = g.file.AsStored(leaf)
+	return &g.file.RowGroup(g.index).Leaves[source], asStored
+}
+
+// BySluice reports whether Sluice has written the row group.
+func (g *parquetGroup) BySluice() bool { return g.file.BySluice() }
+
+// Stored passes the pages of a leaf that needs no conversion to visit; see parquet.LeafReader.Stored.
+func (g *parquetGroup) Stored(leaf int, r *parquet.LeafReader, how parquet.Copying,
+	visit func(p *parquet.StoredPage) error) (ok bool, err error) {
+	return r.Stored(g.file.File, g.index, g.file.Source(leaf), how, visit)
 }

@@ -621,6 +621,8 @@ type JobConf struct {
 	SortBy []string `protobuf:"bytes,13,rep,name=sort_by,json=sortBy" json:"sort_by,omitempty"`
 	// Whether row groups whose rows all belong to one partition may be copied unchanged.
 	Verbatim bool `protobuf:"varint,14,opt,name=verbatim" json:"verbatim,omitempty"`
+	// The size up to which such row groups are also copied into one partition, to another codec, or with some columns.
+	CopiedBytes int64 `protobuf:"varint,165,opt,name=copied_bytes,json=copiedBytes" json:"copied_bytes,omitempty"`
 	// Columns that get a Bloom filter in every row group.
 	BloomFilters []string `protobuf:"bytes,15,rep,name=bloom_filters,json=bloomFilters" json:"bloom_filters,omitempty"`
 	// Whether integers without a dictionary are written in DELTA_BINARY_PACKED.
@@ -859,6 +861,13 @@ func (x *JobConf) GetVerbatim() bool {
 		return x.Verbatim
 	}
 	return false
+}
+
+func (x *JobConf) GetCopiedBytes() int64 {
+	if x != nil {
+		return x.CopiedBytes
+	}
+	return 0
 }
 
 func (x *JobConf) GetBloomFilters() []string {
@@ -1644,7 +1653,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\x98\x12\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xbc\x12\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1664,7 +1673,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"shareToken\x12\x1c\n" +
 	"\texecution\x18\f \x01(\tR\texecution\x12\x17\n" +
 	"\asort_by\x18\r \x03(\tR\x06sortBy\x12\x1a\n" +
-	"\bverbatim\x18\x0e \x01(\bR\bverbatim\x12#\n" +
+	"\bverbatim\x18\x0e \x01(\bR\bverbatim\x12\"\n" +
+	"\fcopied_bytes\x18\xa5\x01 \x01(\x03R\vcopiedBytes\x12#\n" +
 	"\rbloom_filters\x18\x0f \x03(\tR\fbloomFilters\x12\x14\n" +
 	"\x05delta\x18\x10 \x01(\bR\x05delta\x12\x19\n" +
 	"\bno_fsync\x18\x11 \x01(\bR\anoFsync\x12\x18\n" +
