@@ -2286,6 +2286,7 @@ type Directory = layout.Directory
 //		Partitions   Figure // different directories, or numbers
 //		WriteTasks   Figure
 //		ShuffleBytes Figure
+//		Scratch      Scratch
 //		FilesOut     Figure
 //		BytesOut     Figure
 //		FileBytes    Figure
@@ -2340,6 +2341,16 @@ type InputColumn = layout.InputColumn
 //	// AddNotes adds notes to the plan.
 //	func (q *Queries) AddNotes(notes ...Note)
 type Queries = layout.Queries
+
+// Scratch is the scratch space that a plan expects.
+//
+//	type Scratch struct {
+//		// Peak is the most that the job takes at a time on all executors, if they have room for all tasks that can run.
+//		Peak Figure
+//		// ReduceTask is the most that one reduce task takes, next to the map outputs.
+//		ReduceTask int64
+//	}
+type Scratch = layout.Scratch
 
 // StagePlan describes a stage.
 //

@@ -79,7 +79,8 @@ func onHangingDisk(t *testing.T, d time.Duration) (*embedded, func() error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &embedded{space: space, stores: process.OpenStores(MinMemory)}, func() error {
+	o := Options{Logger: slog.New(slog.DiscardHandler)}
+	return &embedded{o: o, space: space, stores: process.OpenStores(MinMemory)}, func() error {
 		_, err := space.FS().Open(filepath.Join(space.Dirs()[0], "hangs"))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil

@@ -306,7 +306,7 @@ func contentHash(r model.Receipt) string {
 		copied = 0
 	}
 	if copied > 0 && r.Hash.Rows == 0 {
-		return "not computed: all rows were copied without decoding (use --verify content)"
+		return "not computed: the cells or row groups were copied without decoding (use --verify content)"
 	}
 	s := fmt.Sprintf("%s over %s", r.Hash.RowSum, counted(r.Hash.Rows, "row"))
 	if len(r.Hash.Columns) > 0 { // a job that writes stored files again has no sums of columns
