@@ -80,6 +80,19 @@ func (t *Times) Step(v []byte) int64 {
 	return civil.FloorDiv(n+t.zone.Offset(n), t.seconds)
 }
 
+// Steps fills steps with those of consecutive values of a width.
+func (t *Times) Steps(steps []int64, values []byte, width int) {
+	if width != 8 || t.zone != nil {
+		for i := range steps {
+			steps[i] = t.Step(values[i*width:][:width])
+		}
+		return
+	}
+	for i := range steps {
+		steps[i] = civil.FloorDiv(int64(binary.LittleEndian.Uint64(values[8*i:])), t.ticks)
+	}
+}
+
 // Number returns the value of a step for a year, or for a part with model.TimePart.Number.
 func (t *Times) Number(step int64) int64 {
 	if t.part.Unit == model.UnitHour {

@@ -26,6 +26,9 @@ func (m *Mapping) reader(leaf int, rows int64, old Reader) *leafReader {
 	r.leaf = &m.leaves[leaf]
 	r.rowsLeft = rows
 	r.madeOf = 0
+	if r.steps != nil {
+		r.steps.dict = nil
+	}
 	r.row = -1
 	r.dataset, r.hasDeletes = m.Dataset, m.hasDeletes
 	r.maxLength, r.limited = m.maxLengths[leaf]
@@ -84,6 +87,7 @@ type leafReader struct {
 	codes      []uint32
 	dictionary vector.Dictionary // of converted entries
 	madeOf     uint64            // ID of the file's dictionary with the original entries
+	steps      *stepCodes        // nil until a part of a time is read
 }
 
 func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
@@ -160,7 +164,7 @@ func (r *leafReader) next(maxRows int) (*vector.Vector, error) {
 	switch {
 	case r.leaf.nulls:
 		r.fill(nil, v.NumLevels())
-	case r.leaf.convert != nil && !r.fillStep(v):
+	case r.leaf.convert != nil && !r.codeSteps(v):
 		r.convert(v)
 	}
 	return &r.out, nil
@@ -192,12 +196,12 @@ func (r *leafReader) ReleaseAll() {
 	r.dictionary = vector.Dictionary{}
 	r.def, r.present = nil, nil
 	r.rep = nil
-	r.codes = nil
+	r.codes, r.steps = nil, nil
 	r.madeOf = 0
 }
 
 func (r *leafReader) HeldBytes() int64 {
-	return holderOf(r.file).HeldBytes() + int64(cap(r.numbers)) +
+	return holderOf(r.file).HeldBytes() + int64(cap(r.numbers)) + r.steps.heldBytes() +
 		int64(cap(r.def)+cap(r.rep)+4*cap(r.codes)+cap(r.values.Data)+4*cap(r.values.Pos)+cap(r.dictionary.Values.Data))
 }
 

@@ -1,12 +1,9 @@
 package unify
 
 import (
-	"slices"
-
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -64,28 +61,5 @@ func (m *mapper) timePart(n schema.Node) bool {
 	}
 	out.convert, out.times = times.AppendValue, times
 	m.out = append(m.out, out)
-	return true
-}
-
-// fillStep gives all slots one code if their times have one step, as those of a daily file do, and reports whether
-// they have. Their value is then printed, hashed and looked up once.
-func (r *leafReader) fillStep(v *vector.Vector) bool {
-	times, all := r.leaf.times, &v.Values
-	if d := all.Dict; d != nil {
-		if r.madeOf == d.ID && d.ID != 0 { // an earlier batch has found several steps
-			return false
-		}
-		all = &d.Values
-	}
-	if times == nil || all.Len() == 0 {
-		return false
-	}
-	step := times.Step(all.At(0))
-	for time := range slices.Chunk(all.Data[:all.Len()*all.Width], all.Width) {
-		if times.Step(time) != step {
-			return false
-		}
-	}
-	r.fill(r.leaf.convert(nil, all.At(0)), v.NumLevels())
 	return true
 }

@@ -167,6 +167,30 @@ def test_the_bounds_of_a_day_do_not_decide(source: Path, out: Path) -> None:
     assert [pq.read_metadata(path).num_rows for path in check(out, rows)] == [ROWS - 1, 1]
 
 
+def test_a_filter_copies_only_the_row_groups_whose_values_all_match(source: Path, file: Path) -> None:
+    """By its bounds, the first file matches as a whole, too."""
+    want, path = write(source), source / "0.parquet"
+    least = min(events(0)["id"].to_pylist())
+    pq.write_table(events(0).set_column(0, "id", pa.array([-least, *events(0)["id"].to_pylist()[1:]])), path)
+    data = path.read_bytes()
+    start = len(data) - 8 - int.from_bytes(data[-8:-4], "little")
+    right, wrong = (bound.to_bytes(8, "little", signed=True) for bound in (-least, least))
+    path.write_bytes(data[:start] + data[start:].replace(right, wrong))
+    assert pq.read_metadata(path).row_group(0).column(0).statistics.min == least
+    assert hashed_rows("convert", source, file, LARGE, "--where=id >= 0") == ROWS - 1
+    check(file, want[1:])
+
+
+def test_a_filter_leaves_each_row_its_day(source: Path, out: Path) -> None:
+    """The days end where the filter's reads do."""
+    source.mkdir()
+    numbers = np.arange(3 << 16)
+    rows = pa.table({"id": numbers, "ts": pa.array((numbers >> 16) * DAY + numbers, pa.timestamp("us", "UTC"))})
+    pq.write_table(rows, source / "0.parquet", use_dictionary=False)
+    hashed_rows("repartition", source, "--out", out, "--where=id > 0", "--partition-by=date(ts) as dt")
+    assert [pq.read_metadata(path).num_rows for path in check(out, rows[1:])] == [(1 << 16) - 1, 1 << 16, 1 << 16]
+
+
 @pytest.mark.parametrize("has_crc", [False, True])
 def test_statistics_come_from_the_pages(has_crc: bool, source: Path, file: Path) -> None:
     """The footer and the page index agree on a wrong number of nulls, and pyarrow leaves NaN out of its bounds."""
