@@ -103,7 +103,7 @@ func reserve(v *vector.Vector, block, more int) {
 	v.Rep = grow(v.Rep, v.Rows, block, more)
 	vals.Data = grow(vals.Data, v.Rows, block, more)
 	vals.Pos = grow(vals.Pos, v.Rows, block, more)
-	if v.Rows > laterTexts { // the dictionary probably stays
+	if v.Rows > 4*maxTexts { // the dictionary probably stays
 		vals.Codes = grow(vals.Codes, v.Rows, block, more)
 	}
 }

@@ -16,8 +16,8 @@ type texts struct {
 	dict  *vector.Dictionary // that the table describes; nil: none
 	table []entry
 	seed  maphash.Seed
-	// mostlyDistinct is set when most texts of the column were different. The texts of later batches are not looked up.
-	mostlyDistinct bool
+	// tooMany is set when a batch has had more than maxTexts different texts. Later texts are not looked up.
+	tooMany bool
 }
 
 // entry is a text of the dictionary. It is free if next is 0.
@@ -33,46 +33,26 @@ type key struct{ first, last uint64 }
 
 const keyBytes = 16
 
-// Limits of a dictionary. They are loose at the beginning: even in a column with many repeated texts, most of the first
-// ones are new.
-const (
-	firstTexts = 1 << 10  // of a block; at most 99 of 100 may be new
-	earlyTexts = 4 << 10  // from here on at most nine of ten texts may be new
-	laterTexts = 16 << 10 // and from here on every second one
-	maxTexts   = 32 << 10 // entries
-)
-
-// savesWork reports whether the dictionary saves work after a number of texts.
-func (t *texts) savesWork(seen int) bool {
-	switch n := t.dict.N; {
-	case n > maxTexts:
-		return false
-	case seen < earlyTexts:
-		return true
-	case seen < laterTexts:
-		return 10*n <= 9*seen
-	default:
-		return 2*n <= seen
-	}
-}
+// maxTexts limits the entries of a dictionary. The encoder of pages looks up each of them again, and it searches large
+// tables faster, because it has all values of a batch at once.
+const maxTexts = 512
 
 // strings converts texts, which must be UTF-8.
 func (c *Column) strings(to *vector.Vector, f *Fields, field int) int {
 	rows := f.Rows()
 	def := levels(to, rows)
 	vals := &to.Values
-	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.mostlyDistinct && !c.Uncoded {
+	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.tooMany && !c.Uncoded {
 		c.texts.begin(vals)
 	}
-	if vals.Dict != nil && !c.texts.savesWork(len(vals.Codes)) {
-		c.texts.mostlyDistinct = true
-		Decode(to)
-	}
 	if vals.Dict != nil {
-		if n := c.coded(vals, def, f, field); !c.texts.mostlyDistinct {
+		if n := c.coded(vals, def, f, field); !c.texts.tooMany {
 			return n
 		}
-		vals.Dict, vals.Codes = nil, vals.Codes[:0]
+		if len(vals.Codes) == 0 { // no row needs the entries
+			vals.Dict = nil
+		}
+		Decode(to)
 	}
 	vals.Begin()
 	vals.Pos = slices.Grow(vals.Pos, rows)
@@ -121,8 +101,7 @@ func (c *Column) text(f *Fields, x Field) (text []byte, null, ok bool) {
 	return text, false, f.IsUTF8() || utf8.Valid(text)
 }
 
-// coded appends the codes of texts. If it sets mostlyDistinct, the vector has no texts of earlier blocks, and the codes
-// are invalid.
+// coded appends the codes of texts. If it sets tooMany, it has appended none.
 func (c *Column) coded(vals *vector.Values, def []uint8, f *Fields, field int) int {
 	rows := f.Rows()
 	at := len(vals.Codes)
@@ -139,8 +118,8 @@ func (c *Column) coded(vals *vector.Values, def []uint8, f *Fields, field int) i
 			continue
 		}
 		codes[i] = c.texts.code(text)
-		if i == firstTexts && at == 0 && 100*c.texts.dict.N > 99*firstTexts {
-			c.texts.mostlyDistinct = true
+		if c.texts.dict.N > maxTexts {
+			c.texts.tooMany, vals.Codes = true, vals.Codes[:at]
 			return 0
 		}
 	}
