@@ -77,6 +77,9 @@ const (
 // Defaults of a JobSpec, with the names and values of Spark where it has the same parameter.
 const (
 	DefaultTargetFileSize Size = 512 << 20
+	// SingleFileSize is the target size of a job that must write one file. The operators multiply the size of a file with
+	// its number of rows, so it has a limit.
+	SingleFileSize Size = 64 << 30
 	// DefaultWritersPerTask is the number of writers in addition to one for each thread of the task.
 	DefaultWritersPerTask = 16
 	MaxWritersPerTask     = 1024

@@ -11,10 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/storage/scratch"
 )
 
-// resultBytes is the target size of the file with a result. The operators multiply the size of a file with its number
-// of rows, so it has a limit.
-const resultBytes model.Size = 64 << 30
-
 // Result is a temporary output with a single file, for a caller that reads the rows and needs no dataset.
 type Result struct {
 	space *scratch.Space
@@ -39,7 +35,7 @@ func writeOneFile(spec *model.JobSpec, dir string) {
 	spec.SingleFile = false
 	spec.MarkAsResult()
 	spec.Mode = model.ModeError
-	spec.TargetFileSize = resultBytes
+	spec.TargetFileSize = model.SingleFileSize
 	spec.NoFsync = true
 	if spec.Format == model.FormatJSONArray { // CopyResult joins the lines
 		spec.Format, spec.Compression = model.FormatNDJSON, "none"
@@ -64,7 +60,8 @@ func (r *Result) File() (string, error) {
 	}
 	if len(files) != 1 {
 		return "", model.Failf(model.ReasonUser,
-			"the result has %d files instead of one of at most %s: write it to a directory with --out", len(files), resultBytes)
+			"the result has %d files instead of one of at most %s: write it to a directory with --out", len(files),
+			model.SingleFileSize)
 	}
 	return filepath.Join(r.out, files[0]), nil
 }

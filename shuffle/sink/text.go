@@ -159,6 +159,13 @@ func (s *printing) reserve(p Piece) int64 {
 // printWindow prints the rows of the window. The blocks of its last round may remain to be written.
 func (s *printing) printWindow() error {
 	rows, err := s.window.numRows(s.passed)
+	if err != nil {
+		return err
+	}
+	return s.printRows(rows)
+}
+
+func (s *printing) printRows(rows int) (err error) {
 	for from := 0; from < rows && err == nil; {
 		var round []*textBlock
 		// A thread without help writes each block while it is in the processor's cache.
@@ -192,14 +199,18 @@ func (s *printing) printRound(round []*textBlock) error {
 	return nil
 }
 
-// blockEnd returns the end of the block that begins at a row of the window, which has some rows.
-func (s *printing) blockEnd(from, rows int) int {
-	conf := &s.a.w.cfg.Conf
-	want := conf.TargetFileBytes / batchesPerFile
+// wantedBytes is the estimated text of a full block.
+func (s *printing) wantedBytes() int64 {
+	want := s.a.w.cfg.Conf.TargetFileBytes / batchesPerFile
 	if s.codec != textfile.None {
 		want *= 4 // about the ratio of a codec
 	}
-	want = max(min(want, blockBytes), 1)
+	return max(min(want, blockBytes), 1)
+}
+
+// blockEnd returns the end of the block that begins at a row of the window, which has some rows.
+func (s *printing) blockEnd(from, rows int) int {
+	conf, want := &s.a.w.cfg.Conf, s.wantedBytes()
 	most := int64(rows - from)
 	if limit := conf.Spec.MaxRowsPerFile; limit > 0 {
 		most = min(most, limit-(s.passed+int64(from))%limit)
@@ -221,6 +232,10 @@ func (s *printing) blockEnd(from, rows int) int {
 func (s *printing) print(b *textBlock) error {
 	p := s.printers.Get().(*textrows.Printer) //nolint:errcheck // the pool holds nothing else
 	defer s.printers.Put(p)
+	// A buffer that grows to the size of a full block takes five times as much fresh memory.
+	if isFull := 2*(b.to-b.from) > s.rows; isFull && b.Text == nil {
+		b.Text = make([]byte, 0, s.wantedBytes()*3/2)
+	}
 	text, ok := p.Append(b.Text[:0], s.batch, b.from, b.to)
 	b.Text, b.Rows = text, int64(b.to-b.from)
 	b.declined = !ok

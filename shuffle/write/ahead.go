@@ -30,6 +30,7 @@ type leafInput struct {
 	// maxGroups and maxBytes limit the row groups and the memory of the slots.
 	maxGroups int
 	maxBytes  int64
+	onlyNext  bool // there is at most one slot
 	offered   bool // a task is queued
 }
 
@@ -55,7 +56,7 @@ func (in *leafInput) limit(share float64) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	threads := share * float64(in.m.Threads)
-	in.maxGroups = 0
+	in.maxGroups, in.onlyNext = 0, false
 	if in.m.Threads > 1 && threads >= 0.25 {
 		in.maxGroups = int(threads) + 1
 	}
@@ -68,6 +69,16 @@ func (in *leafInput) limit(share float64) bool {
 	in.maxBytes = int64(share * float64(in.m.Budget(resources.Ahead)))
 	in.offer()
 	return in.maxGroups > 0
+}
+
+// followClosely sets the limits for a leaf that is needed together with all others. It gets readers of its own, and
+// threads that would wait for a batch to be printed decode the next one.
+func (in *leafInput) followClosely() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.own.Store(&pool{readers: new(readers)})
+	in.maxGroups, in.onlyNext = min(in.m.Threads-1, 1), true
+	in.maxBytes = in.m.Budget(resources.Ahead)
 }
 
 // get returns the memory for a batch that continues with a reader, which may be nil.
@@ -106,6 +117,9 @@ func (in *leafInput) candidate() (*batch, int) {
 				break
 			}
 			return b, i
+		}
+		if in.onlyNext {
+			break
 		}
 		if b.last() {
 			groups++
@@ -235,6 +249,22 @@ func (in *leafInput) with(b *batch, do func(d *decoded) error) error {
 		d.reader = nil
 	}
 	return do(d)
+}
+
+// take returns the values of the next batch, which is b. The caller must release them.
+func (in *leafInput) take(b *batch) (*decoded, error) {
+	s, r, _ := in.advance()
+	if s != nil {
+		return s.decoded, s.err
+	}
+	d := in.get(r)
+	if err := d.read(b, nil); err != nil {
+		return nil, err
+	}
+	if !b.last() {
+		in.resume(d.detach(b))
+	}
+	return d, nil
 }
 
 // resume stores the reader that continues after the last batch.

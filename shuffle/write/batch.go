@@ -83,6 +83,9 @@ func (m *mapper) nextBatch(q *queue, last *batch) (_ *batch, err error) {
 	}
 	keyBytes := keyCopies * m.Conf.KeyBytes
 	rows := g.rowsWithin(q.row, int64(min(m.BatchRows, m.RunRows)), func(rows int64, s valueSize) bool {
+		if m.mayBeUnpaged && rows > minBatchRows && s.all.Decoded > int64(m.Threads)*maxUnpagedBytes {
+			return false
+		}
 		return s.widest.Decoded <= batchBytes && s.all.Expanded+rows*keyBytes <= m.undividedLimit(rows)
 	})
 	if m.copying {

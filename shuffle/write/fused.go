@@ -106,6 +106,15 @@ func (d *fused) resumes() bool { return d.w.Resumes() }
 
 func (d *fused) takeOver(key model.PartitionKey) (int64, error) { return d.w.TakeOver(key) }
 
+func (d *fused) printsDecoded() bool { return d.w.PrintsDecoded() }
+
+func (d *fused) printer(id uint32) *sink.Printer {
+	p := d.w.Partition(d.key(id))
+	d.writing[id] = p
+	p.Share(d.crew)
+	return p.Printer()
+}
+
 func (d *fused) freeMemory(ctx context.Context) error {
 	defer d.shrink()
 	// A slow disk slows down the reading. With more threads a run takes less time, and a row group does not.

@@ -12,13 +12,11 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
-// gather appends every output leaf of the run to the open chunks, with one unit of work for each leaf. Threads without
-// a leaf decode row groups in advance and make pages.
+// gather passes the rows of a run to the page store, or prints them.
 func (m *mapper) gather(ctx context.Context, r *run) error {
 	if err := m.skipWrittenRows(r); err != nil {
 		return err
 	}
-	lowMemory := !m.allRowsFit(r)
 	bytes := m.partitionBytes(r)
 	uncompressed := m.partsFit(r) || m.printedRowsFit(r)
 	m.compressed = m.compressed || !uncompressed
@@ -32,6 +30,30 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
+	pass := m.gatherLeaves
+	if m.staysUnpaged(r) {
+		pass = m.printRun
+	}
+	if err := pass(ctx, r); err != nil {
+		return err
+	}
+	m.mostExcess = max(m.mostExcess, m.excess(r))
+	m.largestRun = max(m.largestRun, r.decoded)
+	m.allPerRead = float64(m.expectedRows(r)) / float64(max(m.inRows+r.rows, 1))
+	m.inRows += r.rows
+	m.inBytes += r.bytes
+	m.endRun(r)
+	return nil
+}
+
+// gatherLeaves appends every output leaf of the run to the open chunks, with one unit of work for each leaf. Threads
+// without a leaf decode row groups in advance and make pages.
+func (m *mapper) gatherLeaves(ctx context.Context, r *run) error {
+	err := m.endUnpaged()
+	if err != nil {
+		return err
+	}
+	lowMemory := !m.allRowsFit(r)
 	if m.sorter != nil {
 		m.sorter.partitions, m.sorter.slicedRows = m.partitions, m.slicedRows(r)
 		if r.sorted, err = m.sorter.arrange(ctx, m.crew, r.batches, m.pages.Orders(), r.watermark, m.Conf.PieceRows,
@@ -63,11 +85,6 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 			return err
 		}
 	}
-	m.mostExcess = max(m.mostExcess, m.excess(r))
-	m.largestRun = max(m.largestRun, r.decoded)
-	m.allPerRead = float64(m.expectedRows(r)) / float64(max(m.inRows+r.rows, 1))
-	m.inRows += r.rows
-	m.inBytes += r.bytes
 	gathered := r.rows
 	for _, b := range r.batches {
 		if b.whole || b.group.copied {
@@ -75,7 +92,6 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 		}
 	}
 	m.pages.Gathered(gathered)
-	m.endRun(r)
 	return nil
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/resources"
+	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
 // destination writes the rows of the page store.
@@ -42,6 +43,9 @@ type outputFiles interface {
 	// writePartition writes a row group that seems to be a whole partition, and takes ownership of b. Several
 	// goroutines may call it at the same time.
 	writePartition(id uint32, b *block.Piece) error
+	// printsDecoded reports whether printer may be called, for a partition that has no rows yet.
+	printsDecoded() bool
+	printer(id uint32) *sink.Printer
 }
 
 // mapper reads the rows of an attempt and gathers them in the page store.
@@ -69,6 +73,10 @@ type mapper struct {
 	bundles       parallel.Spares[block.Bundle]    // memory for a bundle of one leaf
 	outputLeaves  []*leaf
 	leaves        []*leaf // outputLeaves, and that of the paths
+
+	// mayBeUnpaged does not change, but unpaged is nil from the first run on that goes to the page store.
+	mayBeUnpaged bool
+	unpaged      *unpaged
 
 	// storedRowBytes is the memory of a row in the page store. It can be far more than the footers state.
 	storedRowBytes int64
@@ -128,6 +136,10 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	}
 	if m.keys.sorts() {
 		m.sorter = &sorter{keyer: m.keys.keyer, final: m.rules.AnyCut && m.isGroup(m.Conf.PieceRows)}
+	}
+	m.mayBeUnpaged = m.beginsUnpaged()
+	if m.mayBeUnpaged {
+		m.unpaged = &unpaged{leafBytes: make([]int64, len(m.outputLeaves))}
 	}
 	return m, nil
 }
@@ -230,7 +242,7 @@ func (m *mapper) freeMemory(ctx context.Context, d destination) error {
 		return err
 	}
 	err := d.freeMemory(ctx)
-	if settles {
+	if settles && m.unpaged == nil {
 		m.storedRowBytes = max(m.pages.RowBytes(), 1)
 	}
 	return err
@@ -240,6 +252,9 @@ func (m *mapper) freeMemory(ctx context.Context, d destination) error {
 func (m *mapper) finish(ctx context.Context, d destination) (err error) {
 	defer parallel.Recover(&err)
 	if err := m.checkRows(); err != nil {
+		return err
+	}
+	if err := m.endUnpaged(); err != nil {
 		return err
 	}
 	// The destination needs the memory of the readers now.

@@ -15,6 +15,8 @@
 // 4 of one leaf follow the order of the batches. So the output does not depend on the number of threads. Step 4
 // proceeds in runs, between which the memory is checked (run.go); the other steps cross their ends.
 //
+// Rows for a single file of text can skip steps 4 and 5: they are printed from their batches (unpaged.go).
+//
 // The rows come from an input.Source. Package input describes how to add another source.
 package write
 

@@ -42,7 +42,7 @@ func (b *Batch) Set(i int, v *vector.Vector, uses int64) {
 	l, d := &b.leaves[i], v.Values.Dict
 	l.Vector = v
 	e := &l.entries
-	if d == nil || d.ID == e.id {
+	if d == nil || (d.ID == e.id && d.ID != 0) {
 		return
 	}
 	e.id = d.ID
