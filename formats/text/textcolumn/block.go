@@ -82,18 +82,30 @@ func (k *Block) Append(s *Source, leaves []*vector.Vector, rows int) (n int, siz
 		}
 	}
 	s.Records.Pass(k.Length, k.Lines)
-	more := min(int64(rows-k.Rows), min(s.Records.Left(), reservedText)*int64(k.Rows)/int64(k.Length))
 	for _, v := range leaves {
 		v.Rows += k.Rows
 		if k.Rows > 0 && k.Length >= largeBlock {
-			reserve(v, k.Rows, int(more))
+			reserve(v, k.Rows, k.expectedRows(v.Rows, rows-k.Rows, s.Records.Left()))
 		}
 	}
 	return k.Rows, int64(k.Length), nil
 }
 
-// reservedText limits the text for whose rows memory is reserved at a time.
-const reservedText = 4 << 20
+const (
+	// batchText is the usual limit of the text of a batch.
+	batchText = 16 << 20
+	// trustedTimes limits the rows for which memory is reserved, as a multiple of those that were read. A few rows say
+	// little about the size of a column.
+	trustedTimes = 16
+)
+
+// expectedRows estimates how many rows will follow those that a batch has, if they are like the rows of the block.
+// maxRows and maxText limit what can follow.
+func (k *Block) expectedRows(has, maxRows int, maxText int64) int {
+	rowsIn := func(text int64) int { return int(min(text, batchText) * int64(k.Rows) / int64(k.Length)) }
+	room := max(rowsIn(batchText)-has, has/4, k.Rows) // a batch that is larger than expected must not grow block by block
+	return min(maxRows, rowsIn(maxText), room, trustedTimes*has)
+}
 
 // reserve makes room for more rows in the buffers that are too small for the next block. A buffer that grows with each
 // block is copied many times, always into new memory.
@@ -112,5 +124,7 @@ func grow[T any](s []T, rows, block, more int) []T {
 	if cap(s)-len(s) >= len(s)*min(block, more)/rows {
 		return s
 	}
-	return append(make([]T, 0, len(s)+min(len(s)*more/rows, reservedText)*9/8), s...)
+	size := len(s) + min(len(s)*more/rows, batchText) // one huge value may be most of what the buffer has
+	// The further eighth also serves later batches, which use the buffer again and are a little larger or smaller.
+	return append(make([]T, 0, size+size/8), s...)
 }
