@@ -105,6 +105,7 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
 		attempt: a, files: files, last: new(batch), readers: newReaders(a.Threads),
 		pausedReaders: pausedReaders{limit: a.Budget(resources.Paused)}, verdicts: map[chunkKind]verdict{},
+		decodedGroups: a.Conf.RecordInput(),
 	}
 	if a.replacer != nil {
 		m.readers = a.replacer.readers

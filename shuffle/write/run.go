@@ -32,12 +32,20 @@ const sortedLeafBytes = 32 << 20
 // from a remote file. A higher limit would not be faster.
 const maxHeldBytes = 64 << 20
 
+// minHeldBytes is that limit for decoded row groups with few partitions. The source decodes later rows into the memory
+// that a run releases, while a longer run would only touch more new memory.
+const minHeldBytes = 8 << 20
+
 // heldLimit limits the memory of the row groups of a run.
 func (m *mapper) heldLimit() int64 {
 	if m.decodedGroups && m.sorter != nil {
 		return m.Budget(resources.Run) // runs must be merged, so there should be few of them
 	}
-	return min(resources.HeldGroups.Of(m.WholeBytes), maxHeldBytes)
+	limit := min(resources.HeldGroups.Of(m.WholeBytes), maxHeldBytes)
+	if m.decodedGroups && len(m.keys.leaves) == 0 { // with keys, it takes a long run to find the partitions
+		return min(limit, max(minHeldBytes, int64(len(m.partitions))*partitionRunBytes))
+	}
+	return limit
 }
 
 // A run of an unsorted job has at most runBytes of values, or partitionRunBytes for each partition. Row groups are

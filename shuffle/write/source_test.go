@@ -177,3 +177,19 @@ func TestAStreamThatFails(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestDecodedRowsWithFewPartitionsAreReleasedSoon(t *testing.T) {
+	s := newStream(t, 60, 50_000) // 1.2 MB each
+	c := streamConfig(t, s)
+	c.MemoryBytes, c.RunRows = 1<<30, 1<<22
+	c.Conf.InputFormat = model.FormatCSV
+	c.Conf.Partitioning = model.Partitioning{Kind: model.PartitionRoundRobin, N: 2}
+	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 1<<30, 1<<26
+	out, err := Fuse(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out.Rows != 60*50_000 || s.mostHeld > 2*minHeldBytes {
+		t.Errorf("%d rows; their batches held up to %d bytes", out.Rows, s.mostHeld)
+	}
+}
