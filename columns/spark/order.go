@@ -1,6 +1,7 @@
 package spark
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 
@@ -154,11 +155,8 @@ func appendBigKey(dst, v []byte) []byte {
 
 // appendTextKey appends bytes and a terminator that sorts before every continuation.
 func appendTextKey(dst, b []byte) []byte {
-	for _, c := range b {
-		dst = append(dst, c)
-		if c == 0 {
-			dst = append(dst, 0xff)
-		}
+	for zero := bytes.IndexByte(b, 0); zero >= 0; zero = bytes.IndexByte(b, 0) {
+		dst, b = append(append(dst, b[:zero+1]...), 0xff), b[zero+1:]
 	}
-	return append(dst, 0, 0)
+	return append(append(dst, b...), 0, 0)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -164,6 +165,7 @@ func (k *Keyer) AppendRows(dst *Keys, vecs []*vector.Vector, from, to int) {
 		return
 	}
 	dst.number, dst.ends = slices.Grow(dst.number, to-from), slices.Grow(dst.ends, to-from)
+	dst.data = kernel.Grow(dst.data, keyBytes(vecs, from, to))
 	for row := from; row < to; row++ {
 		at := len(dst.data)
 		for i, l := range k.leaves {
@@ -181,6 +183,24 @@ func (k *Keyer) AppendRows(dst *Keys, vecs []*vector.Vector, from, to int) {
 		dst.ends = append(dst.ends, uint32(len(dst.data)))
 		dst.number = append(dst.number, head(dst.data[at:]))
 	}
+}
+
+// keyBytes returns the size of the keys of some rows, or a little more. Only zero bytes in texts make them longer.
+func keyBytes(vecs []*vector.Vector, from, to int) (n int) {
+	const framing = 3 // the byte for null or value, and a terminator or a length
+	for _, v := range vecs {
+		if w := v.Values.Width; w > 0 {
+			n += (to - from) * (framing + max(w, 8))
+			continue
+		}
+		for row := from; row < to; row++ {
+			n += framing
+			if v.Present(row) {
+				n += len(v.Values.At(row))
+			}
+		}
+	}
+	return n
 }
 
 // appendInverse appends the key of a value with all bits inverted. That reverses the order only if no key is a prefix

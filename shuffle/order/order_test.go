@@ -204,6 +204,27 @@ func (tb *table) compare(a, b int) int {
 	return 0
 }
 
+func TestKeysFitIntoTheMemoryThatIsReserved(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		tb := drawTable(t, rapid.IntRange(0, 50).Draw(t, "rows"))
+		zeros := 0
+		for i, v := range tb.vecs {
+			if tb.kinds[i].name != "text" {
+				continue
+			}
+			for row := range tb.rows {
+				text, _ := v.Value(row)
+				zeros += bytes.Count(text, []byte{0})
+			}
+		}
+		var keys Keys
+		tb.keyer.Append(&keys, tb.vecs)
+		if reserved := keyBytes(tb.vecs, 0, tb.rows); len(keys.data) > reserved+zeros {
+			t.Fatalf("keys with %d zeros have %d bytes, but %d are reserved", zeros, len(keys.data), reserved)
+		}
+	})
+}
+
 // The order of keys is the order of values, for every kind of comparison, and Sort is a stable sort.
 func TestKeysHaveTheOrderOfValues(t *testing.T) {
 	var sorter Sorter
