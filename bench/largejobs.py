@@ -43,7 +43,7 @@ def prepare(folder: str, work: Path, share: float, sluice: str, duckdb: str) -> 
     events = generated(work / "events", sluice, "gen", "events", "--rows", EVENTS, "--files", EVENT_FILES)
     files = events
     if folder == "csv":
-        files = generated(work / "csv", sluice, "convert", *events[:CSV_FILES], "--file-name", "{input}.csv")
+        files = generated(work / "csv", sluice, "repartition", *events[:CSV_FILES], "--file-name", "{input}.csv")
     count = max(2, round(share * len(files)))
     return Input(files[:count], rows_of(events[:count], duckdb))
 
