@@ -18,8 +18,8 @@ import (
 //     job begins while larger ones wait.
 //  24. A job gives way only to an older one, and only on small disks.
 //  25. On spot machines, which never leave in order, only a job that asks for replicas gets copies.
-//  26. With right estimates, the reduce attempts on an executor fit into its disk together. With any estimates, the
-//     oldest job does not fail for a lack of space, because it fits alone.
+//  26. With right estimates, the reduce attempts on an executor fit into its disk together, next to the map outputs
+//     of their job. With any estimates, the oldest job does not fail for a lack of space, because it fits alone.
 
 // maySmallWait is how long a small job may wait for its first attempt. It also waits for a plan and for a thread.
 const maySmallWait = 20 * time.Second
@@ -72,9 +72,17 @@ func (a *attempt) collect() {
 			bytes += other.scratch
 		}
 	}
+	if bytes == a.scratch { // alone, it may have to try where it does not fit
+		return
+	}
+	for id, o := range a.x.outputs {
+		if id.Task.Job == a.a.Attempt.Task.Job {
+			bytes += o.bytes
+		}
+	}
 	if a.x.w.rightEstimates && bytes > a.x.capacity {
-		a.x.w.check.fail(26, "with attempt %s, reduce attempts need %d of the %d bytes of executor %s", a.a.Attempt, bytes,
-			a.x.capacity, a.x.id)
+		a.x.w.check.fail(26, "with attempt %s, reduce attempts and map outputs need %d of the %d bytes of executor %s",
+			a.a.Attempt, bytes, a.x.capacity, a.x.id)
 	}
 }
 
