@@ -1,6 +1,10 @@
 package parallel
 
-import "sync"
+import (
+	"cmp"
+	"slices"
+	"sync"
+)
 
 // Spares has values that are not in use, so that their memory can be used again. Unlike a sync.Pool it keeps them until
 // it is dropped itself. The zero value is empty.
@@ -29,6 +33,16 @@ func (s *Spares[T]) Take() *T {
 		return v
 	}
 	return new(T)
+}
+
+// LargestFirst removes and returns all values, in the order of their sizes.
+func (s *Spares[T]) LargestFirst(size func(*T) int64) []*T {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := s.free
+	s.free = nil
+	slices.SortFunc(all, func(a, b *T) int { return cmp.Compare(size(b), size(a)) })
+	return all
 }
 
 // Put adds a value. If there are most values already, it is dropped; 0 means no limit.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/resources"
@@ -65,9 +66,15 @@ func (m *mapper) gatherLeaves(ctx context.Context, r *run) error {
 	leaves := m.heaviestFirst(r)
 	whole := m.wholePartitions(r)
 	progress := m.progress(r, len(leaves)+len(whole))
+	// The heaviest leaves get the largest buffers. If a leaf took any, that of each thread would grow to the size of the
+	// widest leaf, for which the run has counted only one.
+	buffers := m.collected.LargestFirst((*block.Collected).Bytes)
 	err = m.crew.Units(ctx, len(leaves)+len(whole), func(i int) (err error) {
 		if i < len(leaves) {
 			u := leafUnit{mapper: m, leaf: leaves[i], batches: r.batches, sorted: r.sorted, lowMemory: lowMemory}
+			if i < len(buffers) {
+				u.buffer = buffers[i]
+			}
 			err = u.run(ctx)
 		} else {
 			err = m.copyPartition(whole[i-len(leaves)], m.crew)
@@ -159,8 +166,9 @@ type leafUnit struct {
 	*mapper
 	leaf      *leaf
 	batches   []*batch
-	sorted    *pages.Sorted // nil if rows are appended batch by batch
-	lowMemory bool          // memory is short: nothing is kept that can be read again
+	sorted    *pages.Sorted    // nil if rows are appended batch by batch
+	buffer    *block.Collected // for sorted rows; nil: any that is free
+	lowMemory bool             // memory is short: nothing is kept that can be read again
 }
 
 func (u *leafUnit) run(ctx context.Context) error {
@@ -183,7 +191,10 @@ func (u *leafUnit) run(ctx context.Context) error {
 
 // gatherSorted collects the rows of all batches, and appends them in their order.
 func (u *leafUnit) gatherSorted(ctx context.Context, g pages.Gathering) error {
-	all := u.collected.Take()
+	all := u.buffer
+	if all == nil {
+		all = u.collected.Take()
+	}
 	defer u.collected.Put(all, 0)
 	rows, bytes := 0, int64(0)
 	for _, b := range u.batches {
