@@ -49,7 +49,7 @@ func TestALargeMachineWritesTheFilesOfAPartitionSideBySide(t *testing.T) {
 		if planned.WriteTasks.Value != int64(r.Tasks) || r.ShuffleBytes > 0 || r.Spills > 0 || r.Partitions != 1 {
 			t.Errorf("%d tasks were planned, and the receipt is %+v", planned.WriteTasks.Value, r)
 		}
-		return int(r.Tasks), idsOfRightSizedFiles(t, spec.Out, target)
+		return r.Tasks, idsOfRightSizedFiles(t, spec.Out, target)
 	}
 	for name, spec := range map[string]model.JobSpec{"merge": {N: 1}, "compaction": {Mode: model.ModeCompact}} {
 		t.Run(name, func(t *testing.T) {
