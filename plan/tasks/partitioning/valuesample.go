@@ -72,16 +72,12 @@ func (v *valueSampler) valuesOfSegment(ctx context.Context, splits []model.Split
 		s.values, s.allValues = min(most, int64(rows*s.selected)+1), min(most, int64(rows)+1)
 		return s, nil
 	}
-	files := v.in.IndexByPath()
 	splits = sample.Spread(splits, countedSplits)
-	for _, split := range splits {
-		all := v.groupsOf(split, files)
-		n := min(countedRows*int64(len(all))/max(split.Rows, 1)+2, countedGroups, max(int64(len(all))/countedShare, 1))
-		groups := sample.Spread(all, int(n))
-		counts, err := v.countValues(ctx, groups, countedRows/int64(max(len(groups), 1)))
-		if err != nil {
-			return s, err
-		}
+	bySplit, err := v.countSplits(ctx, splits)
+	if err != nil {
+		return s, err
+	}
+	for _, counts := range bySplit {
 		sum, unfiltered := map[string]int64{}, map[string]int64{}
 		var read, taken int64
 		for _, c := range counts {
@@ -102,6 +98,31 @@ func (v *valueSampler) valuesOfSegment(ctx context.Context, splits []model.Split
 	n := int64(max(len(splits), 1))
 	return segment{values: min(s.values/n, most), allValues: min(s.allValues/n, most),
 		selected: s.selected / float64(n)}, nil
+}
+
+// countSplits counts the values in some row groups of each split. All are read at the same time, which saves
+// round trips to a store.
+func (v *valueSampler) countSplits(ctx context.Context, splits []model.Split) ([][]valueCounts, error) {
+	files := v.in.IndexByPath()
+	var groups []sample.RowGroup
+	var rows []int64 // to read from each
+	var numGroups []int
+	for _, split := range splits {
+		all := v.groupsOf(split, files)
+		n := min(countedRows*int64(len(all))/max(split.Rows, 1)+2, countedGroups, max(int64(len(all))/countedShare, 1))
+		own := sample.Spread(all, int(n))
+		groups, numGroups = append(groups, own...), append(numGroups, len(own))
+		rows = append(rows, slices.Repeat([]int64{countedRows / int64(max(len(own), 1))}, len(own))...)
+	}
+	counts, err := v.countValues(ctx, groups, func(i int) int64 { return rows[i] })
+	if err != nil {
+		return nil, err
+	}
+	bySplit := make([][]valueCounts, len(splits))
+	for i, n := range numGroups {
+		bySplit[i], counts = counts[:n], counts[n:]
+	}
+	return bySplit, nil
 }
 
 // valueSizes estimates the bytes of the values that are not rare, of a total size.
@@ -152,7 +173,8 @@ func (v *valueSampler) weigh(ctx context.Context, bytes int64) (weighing, error)
 	}
 	w := weighing{sizes: map[string]int64{}, groups: map[string]int{}, complete: len(groups) == numGroups}
 	for from := 0; from < len(groups); from += countedGroups { // the counts of all would take too much memory
-		counts, err := v.countValues(ctx, groups[from:min(from+countedGroups, len(groups))], rowsOfGroup)
+		counts, err := v.countValues(ctx, groups[from:min(from+countedGroups, len(groups))],
+			func(int) int64 { return rowsOfGroup })
 		if err != nil {
 			return weighing{}, err
 		}
@@ -199,7 +221,8 @@ type valueRows struct{ all, selected int64 }
 
 // countValues counts the values in about the first rows of each row group. A row group that cannot be read counts as
 // far as it was read: the job itself reports or skips it.
-func (v *valueSampler) countValues(ctx context.Context, groups []sample.RowGroup, rows int64) ([]valueCounts, error) {
+func (v *valueSampler) countValues(ctx context.Context, groups []sample.RowGroup,
+	rows func(group int) int64) ([]valueCounts, error) {
 	p := v.rule
 	p.MaxValues = countedValues
 	reader := *v.rows
@@ -228,7 +251,7 @@ func (v *valueSampler) countValues(ctx context.Context, groups []sample.RowGroup
 			}
 			c.selected += int64(len(b.Selected))
 			c.read += int64(b.Rows)
-			if c.read >= rows {
+			if c.read >= rows(i) {
 				return sample.ErrEnough
 			}
 			return nil
