@@ -51,6 +51,8 @@ type pruning struct {
 	// ruledOut has the paths of the files that give the job no rows, and refused those of them that cannot be opened.
 	ruledOut, refused map[string]bool
 	sampled           int
+	// needsFooters states that the columns of every file count, so that a damaged one must not be left out.
+	needsFooters bool
 	// read has all files, with what the last survey has found in the opened ones.
 	read *footers.Input
 }
@@ -159,25 +161,39 @@ func (p *pruning) readOne() bool {
 }
 
 // findRefused tries the opened files that are ruled out, and reports whether more of them are refused than was
-// known. Listings do not show all kinds of archives, and no permissions.
+// known. Listings do not show all kinds of archives, no permissions, and not that a file is still being written.
 func (p *pruning) findRefused(ctx context.Context, fsys vfs.FS) bool {
 	others := lists.Filter(p.all, p.isRuledOut)
 	if p.saves() {
 		others = lists.Filter(p.opened(), p.isRuledOut)
 	}
-	failures := make([]error, len(others))
+	refused := make([]bool, len(others))
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(others), func(i int) error {
-		failures[i] = recordfile.Source(fsys, others[i].Path, others[i].Size).ReadFull(make([]byte, 1), 0)
+		refused[i] = p.cannotOpen(fsys, others[i])
 		return nil
 	})
 	known := len(p.refused)
-	for i, failure := range failures {
-		if errors.Is(failure, fs.ErrPermission) {
-			p.refused[others[i].Path] = true
+	for i, f := range others {
+		if refused[i] {
+			p.refused[f.Path] = true
 		}
 	}
 	return err == nil && len(p.refused) > known
 }
+
+func (p *pruning) cannotOpen(fsys vfs.FS, f parquet.Found) bool {
+	if p.needsFooters || !strings.HasSuffix(f.Path, ".parquet") {
+		return errors.Is(recordfile.Source(fsys, f.Path, f.Size).ReadFull(make([]byte, 1), 0), fs.ErrPermission)
+	}
+	file, err := parquet.Open(fsys, f.Path)
+	if err == nil {
+		err = file.Close()
+	}
+	return isRefusal(err)
+}
+
+// isRefusal reports whether an error may be that of a file which cannot be opened.
+func isRefusal(err error) bool { return errors.Is(err, fs.ErrPermission) || model.IsDamage(err) }
 
 // runPruned is Run for a job whose condition seems to rule out some files.
 func runPruned(ctx context.Context, r Request, l listing.Listing, p *pruning) (*Survey, error) {
@@ -192,7 +208,7 @@ func runPruned(ctx context.Context, r Request, l listing.Listing, p *pruning) (*
 	}
 	// For other purposes, the option does not show the user's choice.
 	if r.AllFooters || (r.Purpose == schemas.ForFiles && r.Job.MergeSchema) {
-		p.sampled = len(p.all)
+		p.sampled, p.needsFooters = len(p.all), true
 	}
 	for {
 		v := &surveyor{Request: r}
@@ -200,11 +216,10 @@ func runPruned(ctx context.Context, r Request, l listing.Listing, p *pruning) (*
 			v.pruning = p
 		}
 		s, err := v.run(ctx, l)
-		if errors.Is(err, fs.ErrPermission) {
-			if p.findRefused(ctx, r.FS) {
-				continue
-			}
-		} else if v.pruning != nil && p.revise(ctx, &r, s, err) {
+		if isRefusal(err) && p.findRefused(ctx, r.FS) {
+			continue
+		}
+		if !errors.Is(err, fs.ErrPermission) && v.pruning != nil && p.revise(ctx, &r, s, err) {
 			continue
 		}
 		if err == nil {

@@ -138,6 +138,18 @@ func TestFilesThatAreLeftOutStillDecide(t *testing.T) {
 	}
 }
 
+func TestOnlyTheDamageOfWantedDaysStopsAJob(t *testing.T) {
+	for _, n := range []int{3, 70} {
+		plantest.Enter(t, days(n, "in/day=%d/a.parquet", "id int; 1"))
+		plantest.Write(t, plantest.Files{"in/day=999/a.parquet": "PAR1 is still being written"})
+		plantest.Cases{
+			{"where: day = 101", "1 read..."},
+			{"where: day = 999", "input: ...day=999/a.parquet..."},
+			{"where: day = 101, merge_schema: true", "input: ...day=999/a.parquet..."},
+		}.Check(t, opens(survey.Request{}))
+	}
+}
+
 func TestTheDescriptionShowsAColumnThatTheSampleLacks(t *testing.T) {
 	rows := "id,day\n"
 	for day := range 70 {
