@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/testpart"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3test"
 )
@@ -245,4 +246,15 @@ func TestTextFilesKeepTheirKMSKey(t *testing.T) {
 	l.writes("repartition a.csv -n 1 --format csv --out s3://lake/t", "aws:kms old", "aws:kms old")
 	l.setEnv("", "")
 	l.writes(command, "aws:kms old", "AES256")
+}
+
+func TestAJobForAClusterWarnsOfTheKeyOfTheShell(t *testing.T) {
+	for out, want := range map[string]bool{"s3://lake/pay": true, "s3a://lake/pay": true, "/data/pay": false} {
+		var said strings.Builder
+		a := newApp(nil, &said, &said, func(name string) string { return map[string]string{storage.KMSKeyEnv: "pay"}[name] })
+		a.warnOfShellsKey(model.JobSpec{Out: out})
+		if strings.Contains(said.String(), storage.KMSKeyEnv) != want {
+			t.Errorf("%s: %q", out, said.String())
+		}
+	}
 }
