@@ -29,8 +29,12 @@ type run struct {
 const sortedLeafBytes = 32 << 20
 
 // maxHeldBytes limits the row groups of a run that are in memory as a whole, because they were decoded together or come
-// from a remote file. A higher limit would not be faster.
+// from a remote file. With few threads, a higher limit would not be faster.
 const maxHeldBytes = 64 << 20
+
+// threadHeldBytes is that limit for remote files, for each of many threads of a fused task. These wait for the widest
+// leaf at the end of each run. A run and the next one then take up to two thirds of the memory for reading ahead.
+const threadHeldBytes = 16 << 20
 
 // minHeldBytes is that limit for decoded row groups with few partitions. The source decodes later rows into the memory
 // that a run releases, while a longer run would only touch more new memory.
@@ -42,6 +46,9 @@ func (m *mapper) heldLimit() int64 {
 		return m.Budget(resources.Run) // runs must be merged, so there should be few of them
 	}
 	limit := min(resources.HeldGroups.Of(m.WholeBytes), maxHeldBytes)
+	if !m.decodedGroups && m.files != nil && m.Threads >= manyThreads {
+		return max(limit, min(m.Budget(resources.HeldGroups), int64(m.Threads)*threadHeldBytes))
+	}
 	if m.decodedGroups && len(m.keys.leaves) == 0 { // with keys, it takes a long run to find the partitions
 		return min(limit, max(minHeldBytes, int64(len(m.partitions))*partitionRunBytes))
 	}
