@@ -25,7 +25,7 @@ bench-cores: build bench/.venv/.installed ## Compare 23 everyday jobs with DuckD
 	bench/.venv/bin/python bench/cores.py --sluice $(BIN)/sluice $(call bench-flags,PAIRS THREADS PEERS WORK) $(ARGS)
 bench-copies: build bench/.venv/.installed ## Check that jobs which copy column chunks take at most 0.35 times the CPU time of Polars
 	bench/.venv/bin/python bench/copies.py --sluice $(BIN)/sluice $(call bench-flags,PAIRS WORK)
-bench-page: ## Write the saved results of bench-cores and of bench-drawn with SEED into the docs
+bench-page: ## Write the saved results of bench-cores, bench-hashing and bench-drawn with SEED into the docs
 	$(PYTHON3) bench/page.py --seed $(SEED) $(call bench-flags,WORK) $(ARGS)
 
 .PHONY: roundtrip
