@@ -85,6 +85,7 @@ func (c *coordinators) start(i int) {
 			Protection: transport.Protection{Tokens: transport.NewTokens(token), TLS: c.tls},
 			Timing:     journal.Timing{Heartbeat: 300 * time.Millisecond}, Logger: nodetest.Quiet(),
 			ExecutorTimeout: c.executorTimeout, History: history,
+			KeepJobs: 100 * 365 * 24 * time.Hour, // the jobs in the samples of releases get older every day
 		})
 	}()
 }

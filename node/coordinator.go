@@ -54,6 +54,8 @@ type CoordinatorOptions struct {
 	GossipPort int
 	// ExecutorTimeout is how long a job waits while there is no executor; 0 is the core's default.
 	ExecutorTimeout time.Duration
+	// KeepJobs is how long an ended job is stored; 0 is the core's default.
+	KeepJobs time.Duration
 	// Memory is the limit of the process in bytes; 0 = that of its container.
 	Memory int64
 	// HTTP is the host:port for health checks, metrics and the page; "" = none. HTTPHosts are further names under which
@@ -291,7 +293,8 @@ func unlessStopped(ctx context.Context, err error) error {
 // coreConfig returns the configuration for the replicated state and for the leading coordinator, whose limits must be
 // the same.
 func (s *server) coreConfig() core.Config {
-	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, PlanMemory: planMemory(s.o.Memory), Memory: s.memory,
+	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, KeepJobs: s.o.KeepJobs,
+		PlanMemory: planMemory(s.o.Memory), Memory: s.memory,
 		Stopped: s.stopped}
 }
 
