@@ -293,9 +293,8 @@ func unlessStopped(ctx context.Context, err error) error {
 // coreConfig returns the configuration for the replicated state and for the leading coordinator, whose limits must be
 // the same.
 func (s *server) coreConfig() core.Config {
-	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, KeepJobs: s.o.KeepJobs,
-		PlanMemory: planMemory(s.o.Memory), Memory: s.memory,
-		Stopped: s.stopped}
+	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, KeepJobs: s.o.KeepJobs, PlanMemory: planMemory(s.o.Memory),
+		Memory: s.memory, Stopped: s.stopped}
 }
 
 // coordinatorMemory limits the memory for reading footers from object stores.
