@@ -92,6 +92,9 @@ func (a *app) run(args []string) int {
 func (a *app) execute(ctx context.Context, args []string) int {
 	a.args, a.stderr.Secrets = args, secretsIn(args)
 	root := a.newRoot()
+	if asksForCompletions(args) {
+		registerCompletions(root)
+	}
 	root.SetArgs(commentsFirst(args))
 	began := time.Now()
 	c, err := root.ExecuteContextC(ctx)
@@ -328,12 +331,4 @@ func (a *app) group(c *cobra.Command, what string, sub ...*cobra.Command) *cobra
 	}
 	c.RunE = func(*cobra.Command, []string) error { return nil }
 	return c
-}
-
-// complete defines the values of a flag for shell completion.
-func complete(c *cobra.Command, flag string, values ...string) {
-	err := c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
-	if err != nil {
-		panic(err) // the flag is not defined: a mistake in this package
-	}
 }

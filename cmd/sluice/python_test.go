@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-engine/sluice/model"
@@ -76,7 +75,7 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		fmt.Fprintf(&b, "\n\nclass %s(%s, total=False):\n    \"\"\"%s\"\"\"\n\n", name, base, help)
 		for _, key := range jobKeys() {
 			if f := c.Flags().Lookup(flagOf(key)); f != nil && key != "out" && key != "input" && has(f) {
-				fmt.Fprintf(&b, "    %s: %s\n", key, pythonType(c, f))
+				fmt.Fprintf(&b, "    %s: %s\n", key, pythonType(f))
 			}
 		}
 	}
@@ -157,7 +156,7 @@ func pathKeys() (keys []string) {
 }
 
 // pythonType returns the type of the argument for a flag.
-func pythonType(c *cobra.Command, f *pflag.Flag) string {
+func pythonType(f *pflag.Flag) string {
 	switch kind := f.Value.Type(); {
 	case f.NoOptDefVal != "" && kind != "bool":
 		return "bool | str"
@@ -174,9 +173,8 @@ func pythonType(c *cobra.Command, f *pflag.Flag) string {
 	case slices.Contains(pathKeys(), keyOf(f.Name)):
 		return "Path | None"
 	case kind == "string":
-		if values, ok := c.GetFlagCompletionFunc(f.Name); ok {
-			list, _ := values(c, nil, "")
-			return `Literal["` + strings.Join(list, `", "`) + `"]`
+		if values := f.Annotations[valuesKey]; values != nil {
+			return `Literal["` + strings.Join(values, `", "`) + `"]`
 		}
 		return "str"
 	}
