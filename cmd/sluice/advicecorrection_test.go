@@ -31,6 +31,16 @@ var _ = addAdvice(
 		s.told(collectByDay).follow()
 		s.wantInMart("v::VARCHAR", "1|10.0", "2|2.5", "3|30.0")
 	}},
+	advice{"a correction that cannot be read", wasCorrected, func(s *scene) {
+		const obstacle = "note: to replace the rows of changed files, first correct this: "
+		s.collectedWith(collectByShop, "id,shop\n1,a\n", "", "id,shop\n2,b\n", "")
+		s.write("landing/b.csv", "id,shop\n22,b\n3,b,more\n4,b\n")
+		s.wantSaid(s.try(collectByShop), obstacle, true)
+		s.write("landing/b.csv", "id,shop\n22,b\n")
+		s.wantSaid(s.try(collectByShop), obstacle, false)
+		s.told(collectByShop).follow()
+		s.wantInMart("shop", "1|a", "22|b")
+	}},
 	advice{"a correction next to another pattern", wasCorrected, func(s *scene) {
 		s.told(s.correctedNextTo("in/04/a.csv", "'in/04*/*'", "in/05/b.csv", "'in/05*/*'")).follow()
 		s.wantInMart("shop", "1|a", "22|a")

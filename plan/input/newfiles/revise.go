@@ -263,10 +263,10 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 		return err
 	}
 	advised := n.forRevised(run.Altered.Files)
-	problem := ""
+	var obstacles model.Notes // next to the command, an error would make the message too long
 	present, err := advised.presentRowsWithWiden(ctx)
 	if isCausedByFiles(err) || isOfGivenType(err) {
-		problem = "first correct this: " + err.Error() + "; then "
+		obstacles = append(obstacles, model.CodeSetAside.Notef("to replace the rows of changed files, first correct this: %v", err))
 	} else if err != nil {
 		return err
 	}
@@ -274,8 +274,9 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 	if err != nil {
 		return err
 	}
+	caveat := ""
 	if !maps.EqualFunc(byKey(statedOptions(&n.job)), byKey(statedOptions(&advised.job)), slices.Equal) {
-		problem += "the command reads it with its earlier options, so add those of this job if its present content needs them; "
+		caveat = "the command reads it with its earlier options, so add those of this job if its present content needs them; "
 	}
 	where := p.conditionFor(n.withEarlierRows(present.dirs, p, run.Altered))
 	if changes.Any() {
@@ -288,7 +289,8 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 			return nil
 		}
 	}
-	run.Advise(problem + advised.adviceToReplace(named, where))
+	run.Advise(caveat + advised.adviceToReplace(named, where))
+	run.Notes = append(run.Notes, obstacles...)
 	return nil
 }
 
