@@ -46,6 +46,17 @@ func TestStatusDescribesAnyDirectory(t *testing.T) {
 	}
 }
 
+func TestAHealthyDatasetHasAnEmptyListOfProblems(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "a.csv", "id\n1\n")
+	for _, format := range []string{"parquet", "csv", "delta"} {
+		must(t, "repartition", "a.csv", "-n", "1", "--format", format, "--out", format)
+		if s := decode[client.OutputStatus](t, must(t, "status", format, "-o", "json")); s.Problems == nil {
+			t.Errorf("%s: the problems are null, over which a script cannot iterate", format)
+		}
+	}
+}
+
 func TestStatusOfAFileHasItsRowGroupsAndBounds(t *testing.T) {
 	testpart.Only(t, "e2e")
 	t.Chdir(t.TempDir())

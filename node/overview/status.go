@@ -116,7 +116,8 @@ func ofFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job) (*status.Outpu
 		return s, describeRecords(ctx, fsys, s, columns)
 	}
 	s.Rows, s.Examined = in.Rows, "the footers of all files, and none of their rows"
-	s.Problems = slices.Concat(s.Problems, foreignProblems(in.Files), damageProblems(in.Files))
+	s.Problems = append(s.Problems, foreignProblems(in.Files)...)
+	s.Problems = append(s.Problems, damageProblems(in.Files)...)
 	s.Problems = append(s.Problems, variantProblems(job.Out, in.Files)...)
 	s.Problems = append(s.Problems, schemaProblems(job.Out, in.Files, columns, ofPartitions)...)
 	s.Compact = changed(in.Partitions)
