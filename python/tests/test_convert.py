@@ -8,6 +8,7 @@ import json
 import os
 import random
 import subprocess
+import warnings
 from pathlib import Path
 from typing import Any
 
@@ -426,7 +427,8 @@ def test_mappings_as_options() -> None:
     sluice.convert("sales.csv", "b.parquet", select={"id": 'a, "b" as c', "shop": "shop"}, type={"shop": "string"})
     assert pq.read_schema("b.parquet").names == ['a, "b" as c', "shop"]
     assert sluice.read("b.parquet", columns={'a, "b" as c': "key"}).to_pydict() == {"key": [1, 2, 3]}
-    with pytest.warns(sluice.SluiceWarning):
+    with warnings.catch_warnings():
+        warnings.simplefilter("error", sluice.SluiceWarning)  # a note on the type would only repeat the argument
         assert sluice.read("sales.csv", type={"id": "decimal(9,2)"}).schema.field("id").type == pa.decimal128(9, 2)
     sluice.repartition("sales.csv", "ids", partition_by="id")
     assert sorted(sluice.read("ids", hive_types={"id": "string"})["id"].to_pylist()) == ["1", "2", "3"]
