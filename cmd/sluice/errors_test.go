@@ -160,6 +160,8 @@ func TestMistakesGetOneClearLine(t *testing.T) {
 			"--threads applies to this machine, and the job runs on a cluster: set it for the executors instead"},
 		{"repartition " + abs("landing") + " --out mart -n 2 --coordinator 127.0.0.1:1", 2,
 			"--out: mart is a relative path: a job on a cluster needs an absolute path that is the same on all machines"},
+		{"compact landing --coordinator 127.0.0.1:1", 2,
+			"INPUT: landing is a relative path: a job on a cluster needs an absolute path that is the same on all machines"},
 		{"repartition " + abs("landing") + " --out " + abs("mart") + " -n 2 --coordinator localhost", 2,
 			`--coordinator "localhost" is not an address: want HOST:PORT, such as 127.0.0.1:7400`},
 		{"query from(t) --out mart", 2,

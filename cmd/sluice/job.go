@@ -201,8 +201,10 @@ func checkURLs(s model.JobSpec) error {
 
 // absolutePaths returns an error for each relative path: its meaning differs between the machines of a cluster.
 func (j *jobFlags) absolutePaths(fs *pflag.FlagSet, s model.JobSpec) error {
+	named := map[string]bool{} // a job that works in place has its input as its output, too, without --out
 	_, err := s.WithPaths(func(_, path string) (string, error) {
-		if path != stdinInput && !filepath.IsAbs(path) && !storage.IsURL(path) {
+		if path != stdinInput && !filepath.IsAbs(path) && !storage.IsURL(path) && !named[path] {
+			named[path] = true
 			return path, errors.New(path +
 				" is a relative path: a job on a cluster needs an absolute path that is the same on all machines")
 		}
