@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -202,6 +203,8 @@ func (f *Filter) valueFor(l *spark.Leaf, name, text string) ([]byte, error) {
 		if problem == "" {
 			v, err = parseValue(l, text)
 		}
+	} else if err != nil && isTime && l.TicksPerDay() == 1 {
+		problem = ": write a date without a time, such as '" + t.local.Format(time.DateOnly) + "'"
 	}
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "where: %q cannot be compared with column %q, which is %s%s", text, name,

@@ -134,6 +134,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"n":                              `"true" cannot be compared with column "n"`,
 		"n =":                            "a value (a number",
 		"n = 'x'":                        `"x" cannot be compared with column "n", which is INT32`,
+		"day >= '2024-05-01 00:00:00'":   "which is DATE: write a date without a time, such as '2024-05-01'",
 		"n = null":                       "IS NULL",
 		"n = 1 n":                        `AND, OR or the end is expected at "n"`,
 		"m = 1":                          `did you mean "n"`,
