@@ -215,6 +215,26 @@ func TestFilesThatAQueryCannotReadAreSetAside(t *testing.T) {
 	s.wantInMart("amount", "1|5.0", "2|6.0", "3|7.5")
 }
 
+func TestAValueThatDoesNotFitGetsAdviceForAQuery(t *testing.T) {
+	testpart.Only(t, "gate")
+	for _, format := range []string{"parquet", "delta"} {
+		s := newScene(t, "", duckdbtest.Program(t).Path)
+		job := queryNew("from t") + " --format " + format
+		s.parquet("landing/1.parquet", "select 1 as id, 5 as amount")
+		s.must(job)
+		s.parquet("landing/2.parquet", "select 2 as id, 5000000000 as amount")
+		r := s.must(job)
+		s.wantSaid(r, "--type amount=string", true)
+		s.wantSaid(r, "--select", false)
+		r = s.refused(job+" --type amount=bigint", exitFailed,
+			`the result of the query: column "amount" has the value "5000000000", which`, "cast it in the query")
+		s.wantSaid(r, "ALTER TABLE", format == "delta")
+		s.must(queryNew("select id, try_cast(amount as int) as amount from t") + " --type amount=bigint")
+		s.wantLines("mart", strings.Fields(s.must("query 'select amount from m where id = 1 or amount is null' "+
+			"--input m=mart --format ndjson").stdout), []string{`{"amount":5}`, `{"amount":null}`})
+	}
+}
+
 func TestAQueryThatFailsRecordsNoFile(t *testing.T) {
 	testpart.Only(t, "gate")
 	s := newQueryScene(t)

@@ -227,14 +227,15 @@ func (f *File) ReadLeaf(rg, leaf int, old Reader) (Reader, error) {
 	}
 	r := f.reader(leaf, f.Rows(rg), old)
 	r.position, r.deleted = f.FirstRow(rg), f.deleted
+	at := Place{Name: f.Name(), Row: -1}
 	if f.DeletedRows(rg) == 0 {
-		r.row = r.position
+		at.Row = r.position
 	}
+	r.setPlace(at)
 	if r.leaf.source < 0 {
 		return r, nil
 	}
 	var err error
-	r.name = f.Name()
 	r.file, err = f.readSource(rg, r.leaf.source, r.file)
 	r.from = r.file
 	return r, err

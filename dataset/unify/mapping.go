@@ -24,7 +24,9 @@ type Dataset struct {
 	PartitionBy []string
 	// Rewritten states that the file belongs to the dataset, and is written again with wider types.
 	Rewritten bool
-	Table     *model.TableWriting // nil unless the output is a table
+	// Computed states that the rows are the result of a query or a command.
+	Computed bool
+	Table    *model.TableWriting // nil unless the output is a table
 }
 
 // DatasetOf returns the output of a job.

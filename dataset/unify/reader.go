@@ -49,7 +49,7 @@ func (m *Mapping) Read(leaf int, rows int64, at Place, old Reader, open func(sou
 		return open(m.Source(leaf), old)
 	}
 	r := m.reader(leaf, rows, old)
-	r.name, r.row = at.Name, at.Row
+	r.setPlace(at)
 	if r.leaf.source >= 0 {
 		r.from = open(r.leaf.source, nil)
 	}
@@ -89,6 +89,14 @@ type leafReader struct {
 	dictionary vector.Dictionary // of converted entries
 	madeOf     uint64            // ID of the file's dictionary with the original entries
 	steps      *stepCodes        // nil until a part of a time is read
+}
+
+// setPlace names the rows in messages. A result is in scratch files, whose names and rows mean nothing to users.
+func (r *leafReader) setPlace(at Place) {
+	if r.dataset.Computed {
+		at = Place{Name: "the result of the query", Row: -1}
+	}
+	r.name, r.row = at.Name, at.Row
 }
 
 func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
@@ -260,7 +268,8 @@ func (r *leafReader) check(v *vector.Vector) error {
 		if r.dataset.Dir != "" {
 			return r.doesNotFit(v.Leaf, v.Values.At(i), row)
 		}
-		return CannotHold(r.name, v.Leaf, r.leaf.column, v.Values.At(i), row)
+		advice := adviseOneType(v.Leaf, r.leaf.column, "convert the column in that file") // a query has no --select
+		return CannotHoldWith(advice, r.name, v.Leaf, r.leaf.column, v.Values.At(i), row)
 	}
 	return nil
 }
@@ -270,6 +279,10 @@ func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) er
 	to := r.leaf.column
 	advice := cmp.Or(adviseTruncation(from, to), "correct the value") + ", or " + r.dataset.Widen
 	switch asText := "--type " + layout.Quote(to.Path()+"=string"); {
+	case r.dataset.Computed && r.dataset.Table != nil && Promotes(to, from):
+		advice = "cast it in the query, or " + TableAdvice
+	case r.dataset.Computed: // --type and --widen do not apply to a result
+		advice = "cast it in the query, or choose another --out"
 	case declared.IsTime(to.SchemaNode()) && declared.IsNumber(from.SchemaNode()) && printer(from) != nil:
 		advice = declared.StoredUnitAdvice(from.SchemaNode(), to.SchemaNode(), string(printer(from)(nil, value)))
 	case len(to.ColumnPath()) > 1 && pq.IsVariant(to.SchemaNode().Parent()) && declared.IsText(from.SchemaNode()):
@@ -311,15 +324,18 @@ func describeValue(c *schema.Column, value []byte, row int64) string {
 // CannotHold returns the error for a value that the column's type in the job cannot store. row is the number of the row
 // in the file, from 0; -1 if it is not known.
 func CannotHold(file string, from, to *schema.Column, value []byte, row int64) error {
-	return CannotHoldWith(cmp.Or(adviseTruncation(from, to), keepOrLeaveOut(to)), file, from, to, value, row)
+	return CannotHoldWith(adviseOneType(from, to, "leave the column out with --select"), file, from, to, value, row)
 }
 
-// keepOrLeaveOut returns the advice for a column whose values do not fit one type.
-func keepOrLeaveOut(c *schema.Column) string {
-	if len(c.ColumnPath()) > 1 { // only a whole column can become text
-		return "leave the column out with --select"
+// adviseOneType returns the advice for a column whose values do not fit one type. otherwise is what helps without --type.
+func adviseOneType(from, to *schema.Column, otherwise string) string {
+	switch truncation := adviseTruncation(from, to); {
+	case truncation != "":
+		return truncation
+	case len(to.ColumnPath()) > 1: // only a whole column can become text
+		return otherwise
 	}
-	return "keep all values as text with --type " + quote.Word(c.Name()+"=string") + ", or leave the column out with --select"
+	return "keep all values as text with --type " + quote.Word(to.Name()+"=string") + ", or " + otherwise
 }
 
 // CannotHoldWith is CannotHold with other advice.

@@ -228,7 +228,7 @@ func (s *result) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 				return nil, err
 			}
 			source, err := files.New(files.Config{FS: s.FS, Conf: s.conf,
-				Split: model.Split{Chunks: []model.SplitChunk{*s.next}}, Threads: s.Threads})
+				Split: model.Split{Chunks: []model.SplitChunk{*s.next}}, Threads: s.Threads, Computed: true})
 			if err != nil {
 				return nil, err
 			}

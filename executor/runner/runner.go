@@ -218,7 +218,7 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 		source, err = r.Source(ctx, &r.Conf)
 	} else {
 		source, err = files.New(files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads,
-			MemoryBytes: r.MemoryBytes, Uncached: r.uncached(), InTask: true})
+			MemoryBytes: r.MemoryBytes, Uncached: r.uncached(), InTask: true, Computed: r.computed})
 	}
 	if err != nil {
 		return write.Config{}, err

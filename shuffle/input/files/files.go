@@ -50,6 +50,8 @@ type Config struct {
 	Uncached bool
 	// InTask states that a failure ends a job, which can begin again with the type that a value of text needs.
 	InTask bool
+	// Computed states that the files have the result of a program.
+	Computed bool
 	// WholeRanges reads each chunk of records, which must have one range, in the batches of a plan's samples.
 	WholeRanges bool
 	// Look may be nil.

@@ -63,6 +63,7 @@ func newOpener(c *Config) (*opener, error) {
 		asked: declared.NewAsked(conf.Text, conf.Spec.LateTypes), toTable: conf.ToTable,
 		dataset: unify.DatasetOf(conf), derived: conf.Derived, renames: conf.Renames, uncached: c.Uncached,
 		look: c.Look, recomputed: conf.Recomputed}
+	o.dataset.Computed = c.Computed
 	if len(conf.Declared) > 0 {
 		if err := json.Unmarshal(conf.Declared, &o.rewritten); err != nil {
 			return nil, model.Failf(model.ReasonInternal, "the declarations in the plan: %w", err)
