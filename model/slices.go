@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -17,21 +18,37 @@ type KeySample struct {
 	Max []byte `json:"max,omitempty"`
 	// Bytes is the distance between two samples of the output.
 	Bytes int64 `json:"bytes"`
+	// Task is the index of the map task.
+	Task int `json:"task,omitempty"`
 }
 
 // ByKeys reports whether the range is a slice of a sorted partition.
 func (r *ReduceRange) ByKeys() bool { return len(r.From)+len(r.To) > 0 }
 
+// KeyRange is the sort keys with From <= key < To. An empty To is no limit.
+type KeyRange struct{ From, To []byte }
+
+// KeysOf returns the sort keys of a slice in the output of a map task.
+func (r *ReduceRange) KeysOf(task TaskID) KeyRange {
+	bound := func(key []byte, firstTask int) []byte {
+		if task.Index < firstTask {
+			return append(slices.Clip(key), 0) // the least key above it
+		}
+		return key
+	}
+	return KeyRange{From: bound(r.From, r.FromTask), To: bound(r.To, r.ToTask)}
+}
+
 // Touches reports whether a piece whose sort keys are within two bounds can have rows of the range. An empty upper
 // bound is not known.
-func (r *ReduceRange) Touches(least, most []byte) bool {
+func (r KeyRange) Touches(least, most []byte) bool {
 	below := len(most) > 0 && bytes.Compare(most, r.From) < 0
-	above := len(r.To) > 0 && bytes.Compare(least, r.To) >= 0
+	above := len(r.To) > 0 && (bytes.Compare(least, r.To) >= 0 || bytes.Equal(r.From, r.To))
 	return !below && !above
 }
 
 // Encloses reports whether all rows of such a piece belong to the range.
-func (r *ReduceRange) Encloses(least, most []byte) bool {
+func (r KeyRange) Encloses(least, most []byte) bool {
 	ends := len(r.To) == 0 || (len(most) > 0 && bytes.Compare(most, r.To) < 0)
 	return ends && bytes.Compare(least, r.From) >= 0
 }

@@ -120,8 +120,8 @@ type JobConf struct {
 	Grouped bool `json:"grouped,omitempty"`
 	// SlicesAll lets several reduce tasks write a partition also if it is sorted or numbered; see Slices.
 	SlicesAll bool `json:"slices_all,omitempty"`
-	// SortedBytes and LargestBytes estimate the size of all partitions and of the largest one, if map tasks sort and
-	// have SlicesAll. They determine how finely these tasks sample their keys and cut their pieces; 0 is unknown.
+	// SortedBytes and LargestBytes estimate the size of all partitions and of the largest one, if map tasks sort.
+	// With SlicesAll, they determine how finely these tasks sample their keys and cut their pieces; 0 is unknown.
 	SortedBytes  int64 `json:"sorted_bytes,omitempty"`
 	LargestBytes int64 `json:"largest_bytes,omitempty"`
 	// OrderedMins states that SplitChunk.SortMin is a key in the order of SortOrders, because the user has given that
@@ -333,6 +333,10 @@ type ReduceRange struct {
 	// has no From, and the last one no To.
 	From []byte `json:"from,omitempty"`
 	To   []byte `json:"to,omitempty"`
+	// FromTask and ToTask put a bound among the rows whose key equals it: those of map tasks with a lower index are below
+	// the bound. Every attempt of a map task has the same rows, so all slices agree about them.
+	FromTask int `json:"from_task,omitempty"`
+	ToTask   int `json:"to_task,omitempty"`
 	// Joined reports that all rows belong to one partition, whatever their bucket.
 	Joined bool  `json:"joined,omitempty"`
 	Rows   int64 `json:"rows"`  // as the map outputs reported

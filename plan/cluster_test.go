@@ -2,16 +2,23 @@ package plan
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // onCluster returns the configuration of a job on a cluster whose slots have some memory.
 func onCluster(t *testing.T, in string, spec model.JobSpec, memory int64) model.JobConf {
+	t.Helper()
+	return tasksOnCluster(t, in, spec, memory).Conf
+}
+
+func tasksOnCluster(t *testing.T, in string, spec model.JobSpec, memory int64) layout.Job {
 	t.Helper()
 	spec.Input, spec.Out = []string{in}, in+"-out"
 	spec.Normalize()
@@ -21,7 +28,7 @@ func onCluster(t *testing.T, in string, spec model.JobSpec, memory int64) model.
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p.Tasks.Conf
+	return p.Tasks
 }
 
 // noise returns a text of 64 characters that hardly compresses.
@@ -60,7 +67,40 @@ func TestAHotRangeIsPlannedLikeAHotHash(t *testing.T) {
 			c.Partitioning.Parts, c.LargestBytes, c.SortedBytes)
 	}
 	spec.SortWithin = key
-	if c := onCluster(t, in, spec, 0); c.SortsRuns() {
-		t.Error("map tasks sort, although no slice could divide the rows of the key")
+	if c := onCluster(t, in, spec, 0); !c.SlicesAll || !c.SortsRuns() {
+		t.Error("the rows of the key are in one part, although slices can divide them")
+	}
+}
+
+func TestThePlanKnowsWhatOneTaskCollectsOfAFrequentKey(t *testing.T) {
+	input := func(frequent string) string {
+		return textFiles(t, 12, 30_000, func(file, row int) string {
+			if row%5 > 0 {
+				return frequent
+			}
+			return noise(file, row) + noise(row, -file) + noise(-file, row) + noise(file, -row)
+		})
+	}
+	short, long := input("hot"), input(strings.Repeat("hot", 30))
+	key := []string{"type"}
+	for name, c := range map[string]struct {
+		in       string
+		spec     model.JobSpec
+		together bool
+	}{
+		"ranges":                {short, model.JobSpec{RangeBy: key}, false},
+		"hashes":                {short, model.JobSpec{By: key, N: 20}, false},
+		"ranges of a long key":  {long, model.JobSpec{RangeBy: key}, true},
+		"hashes of a long key":  {long, model.JobSpec{By: key}, true},
+		"ranges with row limit": {short, model.JobSpec{RangeBy: key, MaxRowsPerFile: 1000}, true},
+		"hashes with row limit": {short, model.JobSpec{By: key, N: 20, MaxRowsPerFile: 1000}, true},
+	} {
+		c.spec.SortWithin, c.spec.TargetFileSize = key, 1<<20
+		c.spec.SplitSize = 1 << 20
+		j := tasksOnCluster(t, c.in, c.spec, 0)
+		share := float64(j.Collected.Value) / float64(j.ScratchBytes().Value)
+		if c.together && (share < 0.7 || share > 0.9) || !c.together && share > 0.5 {
+			t.Errorf("%s: one task collects %.2f of the rows, of which 0.8 have one key", name, share)
+		}
 	}
 }

@@ -44,7 +44,7 @@ func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) 
 		}
 		j = p.Changes.AddTo(j)
 		j.Figures, err = figures(ctx, s, j, r.SlotMemory)
-		j.Collected = partitioning.LargestCollected(&j.Conf, j.ScratchBytes())
+		j.Collected = partitioning.LargestCollected(&j)
 		if r.Compaction != nil {
 			j.Store = r.Compaction.Store
 		}
@@ -123,6 +123,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 	if err != nil {
 		return j, err
 	}
+	if r.Cluster { // the levels keep large values apart only if they can be sliced
+		j.AllowSlices()
+	}
 	j, err = s.ChooseLevels(ctx, j)
 	if err == nil {
 		j, err = s.JoinColumns(j)
@@ -130,9 +133,8 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 	if err == nil {
 		j, err = s.WithLeastMemory(j)
 	}
-	if err == nil && r.Cluster {
-		j.AllowSlices()
-		j.Conf.SortedBytes, j.Conf.LargestBytes, err = partitioning.SortedSizes(ctx, s.Rows(), &j.Conf)
+	if err == nil {
+		j, err = s.Partitioning.WithSortedSizes(ctx, s.Rows(), j)
 	}
 	return j, err
 }

@@ -192,7 +192,7 @@ func divideRanges(stage model.StageID, ranges []model.ReduceRange) []ReducePart 
 func rangeBytes(r model.ReduceRange) int {
 	n := rangeJSON
 	if r.ByKeys() {
-		n += keyJSON + base64JSON(len(r.From)+len(r.To))
+		n += keyJSON + 2*numberJSON + base64JSON(len(r.From)+len(r.To))
 	}
 	if r.Only != nil {
 		n += keyJSON + textJSON(r.Only.Path)

@@ -268,7 +268,8 @@ func numbered(n, distinct int64, kind Kind, full int64, in ExplainInput) (partit
 	rows := in.Job.InputRows
 	if len(in.Values) == 0 {
 		cells := min(n, rows)
-		return figure(cells, UpperBound), figure(cells+full, Estimate)
+		each := NumFiles(in.OutBytes/max(cells, 1), max(in.Job.Conf.TargetFileBytes, 1))
+		return figure(cells, UpperBound), figure(cells*each, Estimate)
 	}
 	cells := min(n*distinct, rows)
 	if kind == Exact {

@@ -183,3 +183,15 @@ func TestLayoutHasThePlannedPartitions(t *testing.T) {
 		t.Errorf("the layout is %s, want hash(2048, k)", got)
 	}
 }
+
+func TestThePlanCountsTheFilesOfNumberedPartitions(t *testing.T) {
+	const target = 128 << 20
+	for _, c := range []struct{ partitions, targets, want int64 }{{35, 35, 35}, {35, 3, 35}, {4, 40, 40}, {1, 7, 7}} {
+		in := ExplainInput{OutBytes: c.targets * target, Threads: 1, Job: Job{InputRows: 1 << 30, Conf: model.JobConf{
+			Partitioning: model.Partitioning{Kind: model.PartitionRange, N: int(c.partitions)},
+			Writing:      model.Writing{TargetFileBytes: target}}}}
+		if got := Explain(in).FilesOut.Value; got != c.want {
+			t.Errorf("%d target sizes in %d ranges: %d files, want %d", c.targets, c.partitions, got, c.want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package layout
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 	"sort"
@@ -137,19 +138,47 @@ func (p *ReduceInput) sliceParts(r model.ReduceRange) (ranges []model.ReduceRang
 	return ranges
 }
 
-// sliceByKeys returns the tasks of a sorted partition. The rows of one key are in one slice.
-func (p *ReduceInput) sliceByKeys(v model.ValueSize) []model.ReduceRange {
-	samples := slices.SortedFunc(slices.Values(p.Keys[v.Key]),
-		func(a, b model.KeySample) int { return bytes.Compare(a.Key, b.Key) })
-	var keys [][]byte
-	var sizes []int64 // of the rows with each of keys
-	var total int64
-	least := SliceBytes(p.TargetFileBytes)
-	for i, s := range samples {
-		if i == 0 || !bytes.Equal(s.Key, samples[i-1].Key) {
-			keys, sizes = append(keys, s.Key), append(sizes, 0)
+// place is a position among the rows of a sorted partition. Rows with the same key may have any order, so they are
+// taken to be in that of their map tasks.
+type place struct {
+	key  []byte
+	task int
+}
+
+// placeOf returns the place of a key in the output of a map task. Keys that may have been shortened need not be equal,
+// so they have one place.
+func placeOf(key []byte, task int) place {
+	if len(key) >= model.MaxBoundBytes {
+		task = 0
+	}
+	return place{key, task}
+}
+
+func (p place) compare(o place) int {
+	return cmp.Or(bytes.Compare(p.key, o.key), cmp.Compare(p.task, o.task))
+}
+
+// places returns the different places of some samples, ascending, and the bytes of the rows at each.
+func places(samples []model.KeySample) (all []place, sizes []int64) {
+	of := func(s model.KeySample) place { return placeOf(s.Key, s.Task) }
+	byPlace := func(a, b model.KeySample) int { return of(a).compare(of(b)) }
+	for _, s := range slices.SortedFunc(slices.Values(samples), byPlace) {
+		p := of(s)
+		if n := len(all); n == 0 || p.compare(all[n-1]) != 0 {
+			all, sizes = append(all, p), append(sizes, 0)
 		}
 		sizes[len(sizes)-1] += s.Bytes
+	}
+	return all, sizes
+}
+
+// sliceByKeys returns the tasks of a sorted partition. The rows that one map task has of one key are in one slice.
+func (p *ReduceInput) sliceByKeys(v model.ValueSize) []model.ReduceRange {
+	samples := p.Keys[v.Key]
+	all, sizes := places(samples)
+	var total int64
+	least := SliceBytes(p.TargetFileBytes)
+	for _, s := range samples {
 		total += s.Bytes
 		least = max(least, sliceSamples*s.Bytes)
 	}
@@ -163,7 +192,12 @@ func (p *ReduceInput) sliceByKeys(v model.ValueSize) []model.ReduceRange {
 		if len(ends) == 1 {
 			return []model.ReduceRange{whole}
 		}
-		bounds := lists.Of(ends[:len(ends)-1], func(end int) []byte { return keys[end] })
+		bounds := lists.Of(ends[:len(ends)-1], func(end int) place {
+			if !bytes.Equal(all[end-1].key, all[end].key) { // the slice begins with all rows of its first key
+				return place{key: all[end].key}
+			}
+			return all[end]
+		})
 		if float64(numReads(samples, bounds)) > readers*float64(len(samples)) {
 			continue
 		}
@@ -175,26 +209,36 @@ func (p *ReduceInput) sliceByKeys(v model.ValueSize) []model.ReduceRange {
 				share += float64(size) / float64(total)
 			}
 			ranges[i].Rows, ranges[i].Bytes = max(int64(share*float64(v.Rows)), 1), int64(share*float64(v.Bytes))
-			if i > 0 {
-				ranges[i-1].To, ranges[i].From = keys[from], keys[from]
-			}
 			from = to
+		}
+		for i, b := range bounds {
+			ranges[i].To, ranges[i].ToTask = b.key, b.task
+			ranges[i+1].From, ranges[i+1].FromTask = b.key, b.task
 		}
 		return ranges
 	}
 }
 
 // numReads returns how often the slices between some bounds fetch the pieces of the samples.
-func numReads(samples []model.KeySample, bounds [][]byte) (n int) {
-	sliceOf := func(key []byte) int {
-		return sort.Search(len(bounds), func(i int) bool { return bytes.Compare(bounds[i], key) > 0 })
+func numReads(samples []model.KeySample, bounds []place) (n int) {
+	sliceOf := func(p place) int {
+		return sort.Search(len(bounds), func(i int) bool { return bounds[i].compare(p) > 0 })
+	}
+	// A slice within one key fetches only from its own map tasks. So a piece that reaches beyond such slices is fetched
+	// by at most one of them.
+	inKey := make([]int, len(bounds)+1) // for each slice, how many earlier ones follow such a slice of their key
+	for i := range bounds {
+		inKey[i+1] = inKey[i]
+		if i >= 2 && bytes.Equal(bounds[i-2].key, bounds[i].key) {
+			inKey[i+1]++
+		}
 	}
 	for _, s := range samples {
-		last := len(bounds)
+		first, last := sliceOf(place{s.Min, s.Task}), len(bounds)
 		if len(s.Max) > 0 {
-			last = sliceOf(s.Max)
+			last = sliceOf(place{s.Max, s.Task})
 		}
-		n += last - sliceOf(s.Min) + 1
+		n += last - first + 1 - (inKey[last] - inKey[min(first+1, last)])
 	}
 	return n
 }

@@ -35,8 +35,57 @@ func TestSlicesOfASortedPartition(t *testing.T) {
 			t.Errorf("%s: got %d tasks, want %d", name, len(ranges), c.want)
 		}
 		for i := range samples + 1 {
-			if n := lists.Count(ranges, func(r model.ReduceRange) bool { return r.Touches(key(i), key(i)) }); n != 1 {
+			if n := numReaders(ranges, key(i), 0); n != 1 {
 				t.Fatalf("%s: %d tasks read the key %d", name, n, i)
+			}
+		}
+	}
+}
+
+// numReaders returns the number of slices that take the rows of a key from a map task.
+func numReaders(ranges []model.ReduceRange, key []byte, task int) int {
+	return lists.Count(ranges, func(r model.ReduceRange) bool {
+		return r.KeysOf(model.TaskID{Index: task}).Touches(key, key)
+	})
+}
+
+func TestAFrequentKeyIsDividedBetweenMapTasks(t *testing.T) {
+	const tasks, samples, target = 40, 32, 32 << 20 // 40 files
+	short := func(n int) []byte { return fmt.Appendf(nil, "%04d", n) }
+	long := func(n int) []byte { return fmt.Appendf(nil, "%0*d", model.MaxBoundBytes, n) }
+	for name, c := range map[string]struct {
+		key      func(int) []byte
+		from, to int // the samples of each task that have the frequent key
+		want     int
+	}{
+		"all rows":      {short, 0, samples, 10},
+		"the least key": {short, 0, 24, 9},
+		"in the middle": {short, 4, 28, 9},
+		"the last key":  {short, 8, samples, 9},
+		"shortened":     {long, 0, samples, 1},
+	} {
+		v := model.ValueSize{Rows: tasks * samples, Bytes: tasks * samples << 20}
+		in := ReduceInput{NumBuckets: 1, Buckets: []model.BucketSize{{Rows: v.Rows, Bytes: v.Bytes}},
+			Hot: []model.ValueSize{v}, TargetFileBytes: target, Slices: true, Sorted: true, CutByKeys: true,
+			Keys: map[model.PartitionKey][]model.KeySample{}}
+		key := func(i int) []byte {
+			if i >= c.from && i < c.to {
+				i = c.from
+			}
+			return c.key(i)
+		}
+		for i := range tasks * samples {
+			at := i % samples // four samples are in one piece, which can have other keys next to the frequent one
+			in.Keys[v.Key] = append(in.Keys[v.Key], model.KeySample{Key: key(at), Min: key(max(at/4*4-1, 0)),
+				Max: key(at/4*4 + 3), Bytes: 1 << 20, Task: i / samples})
+		}
+		ranges := Reduce(in)
+		if len(ranges) != c.want {
+			t.Errorf("%s: got %d tasks, want %d", name, len(ranges), c.want)
+		}
+		for i := range tasks * samples {
+			if n := numReaders(ranges, key(i%samples), i/samples); n != 1 {
+				t.Fatalf("%s: %d tasks read the key %s of map task %d", name, n, key(i%samples), i/samples)
 			}
 		}
 	}

@@ -77,16 +77,9 @@ func expectedTasks(c *model.JobConf, sizes *Sizes, threads int) (tasks int64) {
 	for _, r := range Reduce(in) {
 		tasks++
 		// Without samples of the keys, Reduce leaves sorted partitions whole.
-		if in.Slices && in.Sorted && !in.Join && r.Only != nil && !hasOneKey(c, r.Bytes, in.totalBytes()) {
+		if in.Slices && in.Sorted && !in.Join && r.Only != nil {
 			tasks += max(r.Bytes/sortedSliceBytes(c), 1) - 1
 		}
 	}
 	return tasks
-}
-
-// hasOneKey reports whether a partition is so large because most of its rows have the same sort key.
-func hasOneKey(c *model.JobConf, bytes, total int64) bool {
-	p := &c.Partitioning
-	divides := func(column string) bool { return !slices.Contains(p.By, column) }
-	return len(p.By) > 0 && !slices.ContainsFunc(c.SortBy, divides) && bytes > 2*total/int64(max(p.N, 1))
 }

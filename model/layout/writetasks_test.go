@@ -29,7 +29,7 @@ func TestExpectedTasks(t *testing.T) {
 		"sorted slices": {conf: model.JobConf{Partitioning: many, SlicesAll: true,
 			Writing: model.Writing{SortBy: []string{"k", "ts"}}}, sample: hot, partitions: 1024, want: 12 + 16},
 		"one sort key": {conf: model.JobConf{Partitioning: many, SlicesAll: true, Writing: model.Writing{SortBy: k}},
-			sample: hot, partitions: 1024, want: 1 + 16},
+			sample: hot, partitions: 1024, want: 12 + 16},
 	} {
 		c.conf.TargetFileBytes = target
 		sizes := expectedSizes(c.conf.Partitioning, c.sample, bytes, c.partitions)

@@ -83,7 +83,7 @@ func (h *cursorHeap) Pop() any {
 // part of m.
 func (m *merged) add(fsys vfs.FS, rg model.ReduceRange, src requested, start *position) error {
 	sum := sourceTotals{source: src.index}
-	pick := picker{rg: rg, rows: src.rows}
+	pick := picker{rg: rg, task: src.Attempt.Task, rows: src.rows}
 	var used []*cursor
 	for i, seg := range src.Segments {
 		c, err := openCursor(fsys, &pick, src.index, i, seg, start, &sum.totals)

@@ -16,15 +16,17 @@ type rowRange struct{ from, to int64 }
 // picker selects the pieces of a range in the segments of one map output, which it gets in order.
 type picker struct {
 	rg   model.ReduceRange
-	rows *rowRange // for a slice: the pieces whose first row is in this range
-	seen int64     // rows of the sliced partition in earlier segments
+	task model.TaskID // of the map output
+	rows *rowRange    // for a slice: the pieces whose first row is in this range
+	seen int64        // rows of the sliced partition in earlier segments
 }
 
 func (p *picker) from(r *store.Reader) []store.Entry {
 	all := r.Select(p.rg)
 	if p.rg.ByKeys() {
+		keys := p.rg.KeysOf(p.task)
 		return slices.DeleteFunc(slices.Clone(all),
-			func(e store.Entry) bool { return e.Span != nil && !p.rg.Touches(e.Span.Min, e.Span.Max) })
+			func(e store.Entry) bool { return e.Span != nil && !keys.Touches(e.Span.Min, e.Span.Max) })
 	}
 	if p.rows == nil {
 		return all

@@ -224,6 +224,23 @@ func (s *Sample) CommonestKey() float64 {
 	return float64(most) / float64(max(len(rows), 1))
 }
 
+// CommonestBeginning returns the largest part of the rows whose keys agree in their first model.MaxBoundBytes, and
+// whether these keys have that many. The sample must not be one for a curve.
+func (s *Sample) CommonestBeginning() (part float64, isLong bool) {
+	var key, last []byte
+	most, n := 0, 0
+	for _, row := range s.sorted() {
+		key = s.keys.AppendKey(key[:0], row)
+		if beginning := key[:min(len(key), model.MaxBoundBytes)]; !bytes.Equal(beginning, last) {
+			last, n = append(last[:0], beginning...), 0
+		}
+		if n++; n > most {
+			most, isLong = n, len(last) == model.MaxBoundBytes
+		}
+	}
+	return float64(most) / float64(max(s.keys.Len(), 1)), isLong
+}
+
 // sorted returns the rows of the sample in their order.
 func (s *Sample) sorted() []uint32 {
 	if s.order == nil {

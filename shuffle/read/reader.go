@@ -209,8 +209,8 @@ func (r *reader) give(ctx context.Context, crew *parallel.Crew, p *fetched) erro
 			return err
 		}
 	}
-	if r.Range.ByKeys() && !r.Range.Encloses(p.Span.Min, p.Span.Max) {
-		return r.addTrimmed(crew, p)
+	if keys := r.Range.KeysOf(p.From.Task); r.Range.ByKeys() && !keys.Encloses(p.Span.Min, p.Span.Max) {
+		return r.addTrimmed(crew, p, keys)
 	}
 	return r.value.add(p)
 }

@@ -25,7 +25,7 @@ import (
 
 // Several tasks write a large sorted partition, each a range of its keys. Map tasks report a sample of the keys, from
 // which the coordinator chooses the bounds. A task fetches the pieces that can have keys of its range, and removes the
-// other rows from them.
+// other rows from them. Rows with the same key need no order, so a bound can also lie between two map tasks.
 
 // keyReader decodes the sort keys of pieces.
 type keyReader struct {
@@ -66,16 +66,16 @@ func (k *keyReader) numBelow(bound []byte) int {
 
 func (k *keyReader) at(row int) []byte { return k.keys.AppendKey(nil, uint32(row)) }
 
-// addTrimmed adds the rows of a piece that belong to the slice, and releases the piece.
-func (r *reader) addTrimmed(crew *parallel.Crew, p *fetched) error {
+// addTrimmed adds the rows of a piece that have some keys, and releases the piece.
+func (r *reader) addTrimmed(crew *parallel.Crew, p *fetched, keys model.KeyRange) error {
 	defer p.Release()
 	k, whole := &r.keys, p.Piece.Piece
 	if err := k.load(whole); err != nil {
 		return err
 	}
-	from, to := k.numBelow(r.Range.From), int(p.Rows)
-	if len(r.Range.To) > 0 {
-		to = k.numBelow(r.Range.To)
+	from, to := k.numBelow(keys.From), int(p.Rows)
+	if len(keys.To) > 0 {
+		to = k.numBelow(keys.To)
 	}
 	if from == to {
 		return nil
@@ -103,6 +103,7 @@ func (r *reader) addTrimmed(crew *parallel.Crew, p *fetched) error {
 // sampler takes keys from the segments of a map output.
 type sampler struct {
 	keyReader
+	task     int
 	distance int64
 	next     int64 // the bytes before the next sample
 	samples  []model.KeySample
@@ -119,7 +120,7 @@ func SampleKeys(ctx context.Context, fsys vfs.FS, conf *model.JobConf,
 	if err != nil {
 		return nil, err
 	}
-	s := sampler{keyReader: keyReader{leaves: parquet.Leaves(sc)},
+	s := sampler{keyReader: keyReader{leaves: parquet.Leaves(sc)}, task: out.Attempt.Task.Index,
 		distance: layout.SampleDistance(out.Bytes, conf)}
 	if conf.Partitioning.Band > 0 {
 		s.leaves = append(s.leaves, partition.PathLeaf)
@@ -128,7 +129,7 @@ func SampleKeys(ctx context.Context, fsys vfs.FS, conf *model.JobConf,
 		return nil, err
 	}
 	// Tasks with similar rows must not all take the same places. Multiples of the golden ratio are evenly spread.
-	_, start := math.Modf(float64(float64(out.Attempt.Task.Index+1) * math.Phi)) // rounded on arm64, too
+	_, start := math.Modf(float64(float64(s.task+1) * math.Phi)) // rounded on arm64, too
 	s.next = int64(start * float64(s.distance))
 	for _, seg := range out.Segments {
 		r, err := store.Open(fsys, seg)
@@ -164,7 +165,7 @@ func (s *sampler) add(r *store.Reader) (err error) {
 		for ; s.next < e.Length; s.next += s.distance {
 			key := s.at(int(s.next * e.Rows / e.Length))
 			s.samples = append(s.samples, model.KeySample{Partition: e.Key, Key: key[:min(len(key), model.MaxBoundBytes)],
-				Min: bytes.Clone(e.Span.Min), Max: bytes.Clone(e.Span.Max), Bytes: s.distance})
+				Min: bytes.Clone(e.Span.Min), Max: bytes.Clone(e.Span.Max), Bytes: s.distance, Task: s.task})
 		}
 		s.next -= e.Length
 	}

@@ -141,11 +141,16 @@ func (s *keySampler) read(ctx context.Context, groups []sample.Drawn, share floa
 	if err != nil {
 		return nil, err
 	}
+	return keys, s.add(ctx, keys, groups, share)
+}
+
+// add is read for a sample of any columns.
+func (s *keySampler) add(ctx context.Context, keys *partition.Sample, groups []sample.Drawn, share float64) error {
 	var mu sync.Mutex // guards keys
 	reader := s.rows
 	reader.SmallBatches = true
 	pick := sample.Pick{Leaves: keys.Leaves(), Share: share}
-	err = sample.Picks.Each(ctx, &reader, s.readers(pick.Leaves), groups, pick, func(i int) func(*sample.Picked) error {
+	return sample.Picks.Each(ctx, &reader, s.readers(pick.Leaves), groups, pick, func(i int) func(*sample.Picked) error {
 		halving := rand.NewPCG(^uint64(groups[i].File), uint64(groups[i].Index))
 		return func(p *sample.Picked) error {
 			vecs, rows := p.Batch(s.schema.Columns, pick.Leaves)
@@ -155,7 +160,6 @@ func (s *keySampler) read(ctx context.Context, groups []sample.Drawn, share floa
 			return nil
 		}
 	})
-	return keys, err
 }
 
 // readers returns the number of row groups of which this process reads some leaves at a time.

@@ -117,31 +117,6 @@ func (v *valueSampler) withBands(ctx context.Context, s layout.Sharing, bytes in
 	return p, nil
 }
 
-// SortedSizes returns model.JobConf.SortedBytes and LargestBytes.
-func SortedSizes(ctx context.Context, rows *sample.Reader, c *model.JobConf) (all, largest int64, err error) {
-	if !c.SlicesAll || !c.SortsRuns() || rows.Schema.Input.Rows == 0 {
-		return 0, 0, nil
-	}
-	if all, err = rows.Schema.OutBytes(rows.Job); err != nil || all < 2*layout.SliceBytes(c.TargetFileBytes) {
-		return all, 0, err
-	}
-	v := newValueSampler(rows, c.Partitioning)
-	var sizes map[string]int64
-	if len(v.rule.PartitionBy) == 0 && v.rule.Numbered() && v.rule.Kind != model.PartitionHash {
-		largest = all / int64(v.rule.N)
-	}
-	switch {
-	case v.rule.InPlace():
-		sizes = v.directorySizes()
-	case largest == 0, len(v.rule.Bounds) > 0: // a frequent key makes its range as large as its hash partition
-		sizes, err = v.valueSizes(ctx, all)
-	}
-	for _, size := range sizes {
-		largest = max(largest, size)
-	}
-	return all, largest, err
-}
-
 // directorySizes returns the bytes of each input directory.
 func (v *valueSampler) directorySizes() map[string]int64 {
 	sizes := map[string]int64{}

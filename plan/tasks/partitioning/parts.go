@@ -79,9 +79,9 @@ func (r *Result) ForExecution(job *compiled.Job, sc *schemas.Schema,
 }
 
 // hasHotKey reports whether several tasks should share the rows of one key of the ranges. They are all in one part,
-// but if map tasks sort them, the further sort columns can divide them into slices.
+// but if map tasks sort them, they can be divided into slices.
 func (r *Result) hasHotKey(job *compiled.Job, sc *schemas.Schema) (bool, error) {
-	if !r.Slices || len(job.SortColumns()) <= len(r.Rule.By) || job.MaxRowsPerFile > 0 {
+	if !r.Slices || job.MaxRowsPerFile > 0 {
 		return false, nil
 	}
 	all, err := sc.OutBytes(job)

@@ -19,6 +19,7 @@ type scratchUse struct {
 	bytes      int64   // of all rows, as pieces
 	partitions int64   // about how many there are
 	large      []int64 // the bytes of the partitions that a sample has found, descending
+	undivided  float64 // see layout.Job
 }
 
 // Scratch estimates the scratch space of a job that e explains. kept is the part of its rows that no key leaves out.
@@ -28,7 +29,7 @@ func Scratch(ctx context.Context, rows *sample.Reader, j *layout.Job, e *layout.
 		m.Slots = layout.Machine{Threads: m.Threads, Memory: m.Memory}.Tasks(j.Demand.Least)
 	}
 	u := scratchUse{conf: &j.Conf, machines: m, bytes: int64(kept * float64(e.ShuffleBytes.Value)),
-		partitions: max(e.Partitions.Value, 1)}
+		partitions: max(e.Partitions.Value, 1), undivided: j.Undivided}
 	var peak int64
 	switch {
 	case j.Conf.Execution == model.ExecutionFused:
@@ -50,13 +51,14 @@ func Scratch(ctx context.Context, rows *sample.Reader, j *layout.Job, e *layout.
 	return s, err
 }
 
-// LargestCollected estimates layout.Job.Collected for map outputs of a size, without reading rows.
-func LargestCollected(c *model.JobConf, outputs layout.Figure) layout.Figure {
+// LargestCollected estimates layout.Job.Collected, without reading rows.
+func LargestCollected(j *layout.Job) layout.Figure {
+	c, outputs := &j.Conf, j.ScratchBytes()
 	p := &c.Partitioning
 	if outputs.Value == 0 {
 		return layout.Figure{}
 	}
-	u := scratchUse{conf: c, bytes: outputs.Value, partitions: 1}
+	u := scratchUse{conf: c, bytes: outputs.Value, partitions: 1, undivided: j.Undivided}
 	switch {
 	case c.LargestBytes > 0: // its rows grow like the others
 		u.large = []int64{int64(float64(c.LargestBytes) / float64(c.SortedBytes) * float64(u.bytes))}
@@ -73,7 +75,7 @@ func LargestCollected(c *model.JobConf, outputs layout.Figure) layout.Figure {
 // samplePartitions finds the large partitions, if the values of the rows decide their sizes.
 func (u *scratchUse) samplePartitions(ctx context.Context, rows *sample.Reader) error {
 	p := u.conf.Partitioning
-	if rows.Schema.Input.Rows == 0 || (len(p.PartitionBy) == 0 && p.Kind != model.PartitionHash && !p.InPlace()) {
+	if rows.Schema.Input.Rows == 0 || (len(p.PartitionBy)+len(p.By) == 0 && !p.InPlace()) {
 		return nil
 	}
 	v := newValueSampler(rows, p)
@@ -111,7 +113,11 @@ func (u *scratchUse) collected(n int) (sizes []int64) {
 	switch {
 	case !u.conf.SortsRuns():
 	case p.Coalesce && len(p.PartitionBy) == 0 && p.Band == 0: // neighbours are sorted together
-		sizes = evenly(u.bytes, min(u.bytes/max(u.conf.TargetFileBytes, 1)+1, int64(p.N)), n)
+		target := max(u.conf.TargetFileBytes, 1)
+		sizes = evenly(u.bytes, min(u.bytes/target+1, int64(p.N)), n)
+		if !p.Rebalance {
+			sizes = append(lists.Filter(u.large, func(bytes int64) bool { return bytes > target }), sizes...)
+		}
 	case p.Band == 0 && !p.TwoLevels:
 		sizes = u.largest(n)
 	default:
@@ -130,6 +136,13 @@ func (u *scratchUse) collected(n int) (sizes []int64) {
 	}
 	slices.Sort(tasks)
 	slices.Reverse(tasks)
+	if len(tasks) > 0 {
+		undivided := int64(u.undivided * float64(u.bytes))
+		if len(sizes) > 0 { // the rows of a sort key can be in many partitions
+			undivided = min(undivided, slices.Max(sizes))
+		}
+		tasks[0] = max(tasks[0], undivided)
+	}
 	return tasks[:min(n, len(tasks))]
 }
 

@@ -1491,7 +1491,11 @@ type ReduceRange struct {
 	// The least sort key of the next slice; empty for the last slice.
 	To []byte `protobuf:"bytes,11,opt,name=to" json:"to,omitempty"`
 	// The most bytes that the task must have before it can write the first of them; 0 if it writes pieces as they arrive.
-	Collected     int64 `protobuf:"varint,159,opt,name=collected" json:"collected,omitempty"`
+	Collected int64 `protobuf:"varint,159,opt,name=collected" json:"collected,omitempty"`
+	// Rows with the key of the field from belong to the slice only if their map task has at least this index.
+	FromTask int64 `protobuf:"varint,12,opt,name=from_task,json=fromTask" json:"from_task,omitempty"`
+	// Rows with the key of the field to belong to the slice if their map task has a lower index than this.
+	ToTask        int64 `protobuf:"varint,13,opt,name=to_task,json=toTask" json:"to_task,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1606,6 +1610,20 @@ func (x *ReduceRange) GetTo() []byte {
 func (x *ReduceRange) GetCollected() int64 {
 	if x != nil {
 		return x.Collected
+	}
+	return 0
+}
+
+func (x *ReduceRange) GetFromTask() int64 {
+	if x != nil {
+		return x.FromTask
+	}
+	return 0
+}
+
+func (x *ReduceRange) GetToTask() int64 {
+	if x != nil {
+		return x.ToTask
 	}
 	return 0
 }
@@ -3178,7 +3196,9 @@ type KeySample struct {
 	// No key in the piece of the row is larger; empty if that is not known.
 	Max []byte `protobuf:"bytes,4,opt,name=max" json:"max,omitempty"`
 	// The distance between two samples of the output.
-	Bytes         int64 `protobuf:"varint,5,opt,name=bytes" json:"bytes,omitempty"`
+	Bytes int64 `protobuf:"varint,5,opt,name=bytes" json:"bytes,omitempty"`
+	// The index of the map task.
+	Task          int64 `protobuf:"varint,6,opt,name=task" json:"task,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3244,6 +3264,13 @@ func (x *KeySample) GetMax() []byte {
 func (x *KeySample) GetBytes() int64 {
 	if x != nil {
 		return x.Bytes
+	}
+	return 0
+}
+
+func (x *KeySample) GetTask() int64 {
+	if x != nil {
+		return x.Task
 	}
 	return 0
 }
@@ -3401,7 +3428,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\acsv_bom\x18\xee\x01 \x01(\bR\x06csvBom\x12\x1a\n" +
 	"\bcsv_trim\x18\xef\x01 \x01(\tR\acsvTrim\x12\x1c\n" +
 	"\tjson_rows\x18\xf0\x01 \x01(\tR\bjsonRows\x12+\n" +
-	"\x11csv_out_delimiter\x18\xf1\x01 \x01(\tR\x0fcsvOutDelimiter\"\xca\x02\n" +
+	"\x11csv_out_delimiter\x18\xf1\x01 \x01(\tR\x0fcsvOutDelimiter\"\x80\x03\n" +
 	"\vReduceRange\x12\x0e\n" +
 	"\x02lo\x18\x01 \x01(\rR\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x02 \x01(\rR\x02hi\x125\n" +
@@ -3415,7 +3442,9 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04from\x18\n" +
 	" \x01(\fR\x04from\x12\x0e\n" +
 	"\x02to\x18\v \x01(\fR\x02to\x12\x1d\n" +
-	"\tcollected\x18\x9f\x01 \x01(\x03R\tcollected\"\xad\x01\n" +
+	"\tcollected\x18\x9f\x01 \x01(\x03R\tcollected\x12\x1b\n" +
+	"\tfrom_task\x18\f \x01(\x03R\bfromTask\x12\x17\n" +
+	"\ato_task\x18\r \x01(\x03R\x06toTask\"\xad\x01\n" +
 	"\bTaskSpec\x12+\n" +
 	"\x04task\x18\x01 \x01(\v2\x17.sluice.model.v1.TaskIDR\x04task\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12,\n" +
@@ -3554,13 +3583,14 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x14\n" +
 	"\x05files\x18\x04 \x01(\x03R\x05files\x120\n" +
-	"\x05store\x18\x85\x01 \x01(\v2\x19.sluice.model.v1.StoreUseR\x05store\"\x94\x01\n" +
+	"\x05store\x18\x85\x01 \x01(\v2\x19.sluice.model.v1.StoreUseR\x05store\"\xa8\x01\n" +
 	"\tKeySample\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.sluice.model.v1.PartitionKeyR\tpartition\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x10\n" +
 	"\x03min\x18\x03 \x01(\fR\x03min\x12\x10\n" +
 	"\x03max\x18\x04 \x01(\fR\x03max\x12\x14\n" +
-	"\x05bytes\x18\x05 \x01(\x03R\x05bytesBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x12\n" +
+	"\x04task\x18\x06 \x01(\x03R\x04taskBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_task_proto_rawDescOnce sync.Once
