@@ -378,6 +378,24 @@ func (c *Cluster) Wait(ctx context.Context, id JobID, each func(JobStatus)) (st 
 	return st, err
 }
 
+// JobWhenReady is Job for a cluster that may be restarting: it tries again for up to two minutes while no coordinator
+// answers. waiting is called once, with the reason, before the second try.
+func (c *Cluster) JobWhenReady(ctx context.Context, id JobID, waiting func(error)) (JobStatus, error) {
+	deadline := time.Now().Add(c.retryFor)
+	for first := true; ; first = false {
+		st, err := c.Job(ctx, id)
+		if !isUnanswered(err) || time.Now().After(deadline) || ctx.Err() != nil {
+			return st, err
+		}
+		if first {
+			waiting(err)
+		}
+		if clock.Sleep(ctx, 4*c.retryEvery) != nil {
+			return st, ctx.Err()
+		}
+	}
+}
+
 // follow is call for answers that are streams. ask calls heard when a part arrives; only the time without a stream is
 // limited.
 func (c *Cluster) follow(ctx context.Context, ask func(jobs *transport.JobsClient, heard func()) error) error {

@@ -43,7 +43,8 @@ var ErrLost = errors.New("another server leads the cluster")
 type Work interface {
 	// Plan lists the input, reads the footers, claims the output and plans the tasks. slots is the number of map tasks
 	// that can run at the same time, and memory the least that one of them gets; 0 if there is no executor yet. After an
-	// error the output is not claimed. ctx has a meter (package meter), which the plan must pin before it claims anything.
+	// error the output is not claimed, or Release gives it up. ctx has a meter (package meter), which the plan must pin
+	// before it claims anything.
 	Plan(ctx context.Context, job core.PlanJob, slots int, memory int64) (layout.Job, error)
 	// Waiting returns why the plan of a job waits for another job, or "".
 	Waiting(job model.JobID) string
@@ -115,6 +116,8 @@ type Coordinator struct {
 	recovered []core.Action
 	plans     map[model.JobID]planning // owned by Run's goroutine
 	measurer  measurer
+	chores    map[model.JobID]*chore // owned by Run's goroutine
+	adopted   chan struct{}          // see awaitAdoption
 	// inspections has a channel for the answer to each core.AskInspection. Run's goroutine owns it.
 	inspections    map[uint64]chan<- core.InspectionEnded
 	lastInspection atomic.Uint64
@@ -155,6 +158,7 @@ func New(c Config) (*Coordinator, error) {
 	c.Work = isolatedWork{c.Work, c.Logger}
 	co := &Coordinator{
 		plans: map[model.JobID]planning{}, inspections: map[uint64]chan<- core.InspectionEnded{},
+		chores: map[model.JobID]*chore{}, adopted: make(chan struct{}),
 		c: c, inbox: make(chan request, inboxSize), stopped: make(chan struct{}),
 		sessions: map[uint64]*session{}, watchers: map[model.JobID]map[chan struct{}]bool{},
 	}
@@ -200,30 +204,13 @@ func (co *Coordinator) Run(ctx context.Context) error {
 	if co.c.Older != nil {
 		co.workers.Go(co.watchOlder)
 	}
-	co.adopt(ctx)
+	co.adopt()
 	err := co.loop(ctx)
 	close(co.stopped)
 	co.stopWork()
 	co.closeSessions()
 	co.workers.Wait()
 	return errors.Join(err, co.c.Work.Close(), co.c.Log.Close())
-}
-
-// adopt takes the claims of all running jobs again after a restart. A claim may fail now because the output cannot be
-// reached or another job has claimed it. It is then tried again before the job is published, where a failure ends only
-// that job.
-func (co *Coordinator) adopt(ctx context.Context) {
-	for _, j := range co.core.Jobs() {
-		confs := co.core.StagedConfs(j.Job)
-		if conf, planned := co.core.Conf(j.Job); planned && !j.State.Terminal() {
-			confs = append(confs, conf)
-		}
-		for _, conf := range confs {
-			if err := co.c.Work.Adopt(ctx, conf); err != nil {
-				co.c.Logger.Warn("cannot claim the output of a job after the restart", "job", j.Job, "error", err)
-			}
-		}
-	}
 }
 
 func (co *Coordinator) loop(ctx context.Context) error {

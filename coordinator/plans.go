@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 const (
@@ -46,15 +47,20 @@ func (co *Coordinator) plan(a core.PlanJob) {
 	co.plans[a.Job] = planning{stop: stop, meter: m}
 	co.workers.Go(func() {
 		defer stop()
-		ctx, ended := co.watchRequests(ctx, a.Job, inspector.requests)
+		var tally storage.Tally
+		ctx, ended := co.watchRequests(storage.WithTally(ctx, &tally), a.Job, inspector.requests)
 		p, err := unlessAbandoned(ctx, m, func() (layout.Job, error) {
+			if err := co.awaitAdoption(ctx); err != nil {
+				return layout.Job{}, err
+			}
 			return co.c.Work.Plan(ctx, a, slots, memory)
 		})
 		ended(err)
 		inspector.report("plan", &p.Store, &p.Notes)
 		var answer core.Event
 		if err != nil {
-			answer = core.PlanFailed{Job: a.Job, Failure: *model.AsFailure(err, model.ReasonInternal)}
+			answer = core.PlanFailed{Job: a.Job, Failure: *co.failureOf(err, model.ReasonInternal), Worked: tally.Answered(),
+				NeverAnswered: storage.NeverAnswered(err)}
 		} else {
 			answer = core.Planned{Job: a.Job, Plan: p}.Prepared(!co.c.Core.OneProcess)
 		}

@@ -9,42 +9,81 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/pending"
 )
 
 // silentTicks are the seconds without a new request after which a brief step is given up.
 const silentTicks = 15
 
-var errSilent = errors.New("the store does not answer")
+var errSilent = model.UnreachedOutage.Mark(errors.New("the store does not answer"))
+
+// isOutage reports whether the error of a plan, a publish step or a claim may end by itself. One process does not wait
+// for its own disks.
+func (co *Coordinator) isOutage(err error) bool {
+	return model.UnreachedBy(err, func(string) bool { return co.c.Core.OneProcess }) == model.UnreachedOutage
+}
+
+// failureOf returns the failure of a plan or a publish step for the core.
+func (co *Coordinator) failureOf(err error, otherwise model.Reason) *model.Failure {
+	f := model.AsFailure(err, otherwise)
+	if co.isOutage(err) {
+		f.Unreached = model.UnreachedOutage
+	}
+	return f
+}
 
 func (co *Coordinator) publish(a core.PublishStep) {
+	owner := a.Args.Conf.Job // of the claim: the job, or an ended follow-up of it
+	awaitChore := co.endChore(owner)
 	co.workers.Go(func() {
-		var res commit.StepResult
-		err := co.c.Log.Verify() // a paused process may not have noticed that another server leads and publishes now
-		if err == nil {
-			res, err = co.carryOut(a)
-		}
-		if err != nil {
-			failure := model.AsFailure(err, model.ReasonIO)
-			switch {
-			case failure.Stale && a.Args.Conf.Spec.Replans < model.MaxReplans:
-				co.c.Logger.Warn("the job is planned again", "job", a.Job, "reason", err)
-			case failure.Reason != model.ReasonUser: // otherwise the job fails with this message
-				co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
+		awaitChore()
+		co.enqueueThen(co.answer(a), func(c *core.Core) {
+			if !a.Late && owner == a.Job { // reportEnded releases this claim
+				return
 			}
-			co.enqueue(core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *failure,
-				Silent: errors.Is(err, errSilent)})
-			return
-		}
-		co.enqueue(core.PublishDone{Job: a.Job, Step: a.Step, Result: res})
+			if st, known := c.Job(a.Job); !known || st.State.Terminal() || (a.Late && a.Step == commit.Cleanup) {
+				co.release(owner)
+			}
+		})
 	})
+}
+
+// answer carries out a step, and returns its result.
+func (co *Coordinator) answer(a core.PublishStep) core.Event {
+	var res commit.StepResult
+	var tally storage.Tally
+	var err error
+	if a.Late {
+		err = co.awaitAdoption(co.work)
+	}
+	if err == nil {
+		err = co.c.Log.Verify() // a paused process may not have noticed that another server leads and publishes now
+	}
+	if err == nil {
+		res, err = co.carryOut(storage.WithTally(co.work, &tally), a)
+	}
+	if err == nil {
+		return core.PublishDone{Job: a.Job, Step: a.Step, Result: res, Late: a.Late}
+	}
+	failure := co.failureOf(err, model.ReasonIO)
+	switch {
+	case failure.Stale && a.Args.Conf.Spec.Replans < model.MaxReplans:
+		co.c.Logger.Warn("the job is planned again", "job", a.Job, "reason", err)
+	case a.Late && co.isOutage(err): // the failure of the job has named it
+		co.c.Logger.Debug("publish step failed", "job", a.Job, "step", a.Step, "error", err)
+	case failure.Reason != model.ReasonUser || a.Late || co.isOutage(err): // otherwise the job fails with this message
+		co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
+	}
+	return core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *failure, Silent: errors.Is(err, errSilent),
+		Worked: tally.Answered(), Late: a.Late}
 }
 
 // carryOut runs a step. A brief one is cancelled and left behind when it makes no progress: requests about the claim
 // cannot be interrupted.
-func (co *Coordinator) carryOut(a core.PublishStep) (commit.StepResult, error) {
+func (co *Coordinator) carryOut(ctx context.Context, a core.PublishStep) (commit.StepResult, error) {
 	if a.Step == commit.Check {
-		ctx, inspector := co.withInspector(co.work, a.Job)
+		ctx, inspector := co.withInspector(ctx, a.Job)
 		defer inspector.stop()
 		ctx, ended := co.watchRequests(ctx, a.Job, inspector.requests)
 		res, err := co.c.Work.Publish(ctx, a.Step, a.Args)
@@ -53,13 +92,13 @@ func (co *Coordinator) carryOut(a core.PublishStep) (commit.StepResult, error) {
 		return res, err
 	}
 	if !a.Brief {
-		ctx, ended := co.watchRequests(co.work, a.Job, nil)
+		ctx, ended := co.watchRequests(ctx, a.Job, nil)
 		res, err := co.c.Work.Publish(ctx, a.Step, a.Args)
 		ended(err)
 		return res, err
 	}
 	calls := new(pending.Calls)
-	ctx, stop := context.WithCancel(pending.With(co.work, calls))
+	ctx, stop := context.WithCancel(pending.With(ctx, calls))
 	defer stop()
 	var res commit.StepResult
 	done := make(chan error, 1)
@@ -80,15 +119,5 @@ func (co *Coordinator) carryOut(a core.PublishStep) (commit.StepResult, error) {
 			begun, silent = n, 0
 		}
 	}
-	return commit.StepResult{}, fmt.Errorf("%w, so the staged files stay in %s until the next job or gc removes them",
-		errSilent, a.Args.Conf.Out)
-}
-
-// release gives up the claim of a job that has ended. A job still has one if its last step has failed.
-func (co *Coordinator) release(job model.JobID) {
-	co.workers.Go(func() {
-		if err := co.c.Work.Release(co.work, job); err != nil && co.work.Err() == nil {
-			co.c.Logger.Warn("the claim of an ended job cannot be released", "job", job, "error", err)
-		}
-	})
+	return commit.StepResult{}, fmt.Errorf("%w, so the staged files stay in %s for now", errSilent, a.Args.Conf.Out)
 }

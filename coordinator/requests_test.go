@@ -29,7 +29,7 @@ func TestAStoreThatThrottlesAPlanIsNamed(t *testing.T) {
 	r := startPlanning(t, filepath.Join(t.TempDir(), "j.db"), func(ctx context.Context, _ core.PlanJob) error {
 		_, err := b.Stat(ctx, "in/a")
 		<-seen.Done()
-		return err
+		return model.UnreachedRefused.Mark(err) // an outage would be waited for
 	})
 	r.executor("x", 0, nil, -1)
 	id := r.submitNamed("throttled")

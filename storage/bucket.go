@@ -32,6 +32,7 @@ type Bucket struct {
 	counts       counters
 	caveat       string                    // see SetCaveat
 	abilities    atomic.Pointer[Abilities] // set by Probe
+	answers      answers
 	unanswered   unanswered
 	changes      changes
 	ignoresAfter atomic.Bool // set by List if the store cannot begin a listing after a key
@@ -63,6 +64,7 @@ func New(scheme, name string, backend Backend, cfg Config, memory Memory) (*Buck
 		partTurns: newPartTurns(cfg.UploadParallel),
 		inFlight:  semaphore.NewWeighted(int64(cfg.MaxInFlight)),
 	}
+	b.answers.ofStore = new(atomic.Bool)
 	b.writing, _ = backend.(WritableBackend)
 	b.traits = traitsOf(backend)
 	b.changes.interval = b.traits.ChangeInterval

@@ -135,6 +135,7 @@ func (c Counts) combine(d Counts, sign int64) Counts {
 type counters struct {
 	requests                                    [numOps]atomic.Int64
 	retries, overloads, bytesRead, bytesWritten atomic.Int64
+	answered                                    atomic.Bool
 
 	mu          sync.Mutex // guards the following fields
 	throttled   int64

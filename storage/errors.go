@@ -116,6 +116,8 @@ type Error struct {
 	Renewed bool
 	// RetryAfter is the pause that a server asks for with an error of kind Throttled.
 	RetryAfter time.Duration
+
+	neverAnswered bool
 }
 
 func (e *Error) Error() string {
@@ -166,8 +168,11 @@ func (e *Error) Is(target error) bool {
 	return false
 }
 
-// Unreached classifies the failure for the comparison of executors; see model.UnreachedBy.
+// Unreached classifies the failure for model.UnreachedBy.
 func (e *Error) Unreached() model.Unreached {
+	if e.RetryAfter > maxRetryAfter { // the server has stated that a short wait is in vain
+		return ""
+	}
 	switch e.Kind {
 	case Unavailable, Throttled, Timeout:
 		return model.UnreachedOutage

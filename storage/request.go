@@ -46,6 +46,7 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 		err := b.once(ctx, op, key, n, bytes, try)
 		if err == nil {
 			b.governors.served[op].Add(1)
+			b.noteAnswer(ctx, nil)
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -53,6 +54,7 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 		}
 		e := b.complain(op, key, err)
 		e.Tries = n
+		b.noteAnswer(ctx, e)
 		if e.RetryAfter > maxRetryAfter {
 			e.Advice = fmt.Sprintf("the server asks for a pause of %v (Retry-After), and Sluice waits at most %v: "+
 				"run the job again later", e.RetryAfter.Round(time.Second), maxRetryAfter)

@@ -115,14 +115,15 @@ func (a *app) submitAndWait(ctx context.Context, f clusterFlags, j job, progress
 		return err
 	}
 	return a.withCluster(f, func(c *client.Cluster) error {
-		id, err := a.startToWait(ctx, c, j.JobSpec,
-			func(err error) { a.stderr.Line("sluice: waiting for the cluster: %v", err) })
+		id, err := a.startToWait(ctx, c, j.JobSpec, a.tellWaiting)
 		if err != nil {
 			return err
 		}
 		return a.waitFor(ctx, c, id, progress, j.Receipt)
 	})
 }
+
+func (a *app) tellWaiting(why error) { a.stderr.Line("sluice: waiting for the cluster: %v", why) }
 
 // waitFor waits for a job. The job continues if the waiting is interrupted.
 func (a *app) waitFor(ctx context.Context, c *client.Cluster, id model.JobID, progress, receipt string) error {
@@ -150,14 +151,20 @@ func (a *app) newWait() *cobra.Command {
 		Use: "wait ID [flags]", Short: "Wait for a job to end, and print its result",
 		GroupID: groupCluster, Args: jobArgs,
 		Long: `Waits for a job on a cluster to end, prints its final report (the receipt), and exits with the job's
-exit code. Ctrl-C only stops the waiting, and the job keeps running.`,
+exit code. Ctrl-C only stops the waiting, and the job keeps running.
+
+If no coordinator answers, for example during a restart, it keeps trying for two minutes.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := errors.Join(a.checkReceipt(j.flags.Receipt),
 				a.reportThere(j.flags.historyOptions, model.JobSpec{})); err != nil {
 				return err
 			}
 			return a.withCluster(cl, func(cc *client.Cluster) error {
-				return a.waitFor(c.Context(), cc, model.JobID(args[0]), progress, j.flags.Receipt)
+				id := model.JobID(args[0])
+				if _, err := cc.JobWhenReady(c.Context(), id, a.tellWaiting); err != nil {
+					return noJob(id, err)
+				}
+				return a.waitFor(c.Context(), cc, id, progress, j.flags.Receipt)
 			})
 		},
 	}

@@ -40,6 +40,18 @@ type unsettled struct {
 	Manifests []model.ManifestRef `json:"manifests,omitempty"`
 	// Changes are the counts of a job that changes rows, for its receipt.
 	Changes *model.RowChanges `json:"changes,omitempty"`
+	// Outage states that the coordinator repeats the next step by itself; see settle.go.
+	Outage bool `json:"outage,omitempty"`
+}
+
+// remainingConf returns the configuration of a job for the steps after its end.
+func (j *job) remainingConf() model.JobConf {
+	conf := model.JobConf{Job: j.Conf.Job, UUID: j.Conf.UUID, Out: j.Conf.Out, StagingDir: j.Conf.StagingDir}
+	conf.OutEncryption = j.Conf.OutEncryption
+	if t := j.Conf.ToTable; t != nil {
+		conf.ToTable = &model.TableWriting{Record: t.Record, Encryption: t.Encryption}
+	}
+	return conf
 }
 
 // unsettledOf is called while a job ends. It returns nil if no step of the publish remains. A remaining cleanup does
@@ -50,14 +62,7 @@ func unsettledOf(j *job) *unsettled {
 	if next == "" || next == commit.Cleanup || j.Conf.StagingDir == "" || j.Staging != nil {
 		return nil
 	}
-	u := &unsettled{
-		Conf: model.JobConf{Job: j.Conf.Job, UUID: j.Conf.UUID, Out: j.Conf.Out, StagingDir: j.Conf.StagingDir},
-		Pub:  j.Pub.State, Published: j.Published, Stopping: j.Stopping,
-	}
-	u.Conf.OutEncryption = j.Conf.OutEncryption
-	if t := j.Conf.ToTable; t != nil {
-		u.Conf.ToTable = &model.TableWriting{Record: t.Record, Encryption: t.Encryption}
-	}
+	u := &unsettled{Conf: j.remainingConf(), Pub: j.Pub.State, Published: j.Published, Stopping: j.Stopping}
 	if j.Change != nil {
 		u.Changes = &j.Change.Rows
 	}
@@ -175,6 +180,9 @@ func (c *Core) continuePublish(j *job) {
 	}
 	c.append(Entry{JobReopened: &JobReopened{Job: j.ID}})
 	c.restartPublish(j)
+	if j.late.underway == j.pubAction.Step {
+		j.pubAction = commit.Action{}
+	}
 }
 
 func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
@@ -182,6 +190,17 @@ func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
 	if j == nil || j.Unsettled == nil {
 		return fmt.Errorf("job %s has nothing to continue", r.Job)
 	}
+	j.reopen()
+	c.endedBytes -= j.EndedBytes
+	j.EndedBytes = 0
+	at, _ := slices.BinarySearchFunc(c.active, j.Seq, func(o *job, seq int) int { return o.Seq - seq })
+	c.active = slices.Insert(c.active, at, j)
+	c.markChanged(j)
+	return nil
+}
+
+// reopen restores the state that the remaining steps of an unsettled job need.
+func (j *job) reopen() {
 	u := j.Unsettled
 	j.Conf = u.Conf
 	j.Pub = commit.Publication{State: u.Pub}
@@ -195,10 +214,4 @@ func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
 	if u.Changes != nil {
 		j.Change = &PlannedChange{Change: layout.Change{Rows: *u.Changes}}
 	}
-	c.endedBytes -= j.EndedBytes
-	j.EndedBytes = 0
-	at, _ := slices.BinarySearchFunc(c.active, j.Seq, func(o *job, seq int) int { return o.Seq - seq })
-	c.active = slices.Insert(c.active, at, j)
-	c.markChanged(j)
-	return nil
 }

@@ -600,6 +600,10 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 		j.Final = c.stageStatuses(j)
 	}
 	j.Unsettled = unsettledOf(j)
+	if d.Outage {
+		j.keepLateStep()
+	}
+	j.outage = outage{}
 	j.Undoing = nil
 	j.State = d.State
 	j.Ended = now

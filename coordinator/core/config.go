@@ -33,7 +33,7 @@ type Config struct {
 	// the jobs exceed the limits on their number and size.
 	KeepJobs time.Duration
 	// OneProcess states that the only executor runs in the process of the coordinator. Its failures are then compared
-	// with no others, and an outage is not waited for.
+	// with no others, and nothing continues after the end of a job.
 	OneProcess bool
 	// PlanMemory is the size of the heap, in bytes, up to which several plans run at a time; see plans.go. If it is too
 	// small, jobs wait for their plans while processors are idle. If it is too large, many jobs at once kill the process.

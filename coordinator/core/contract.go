@@ -44,10 +44,13 @@ type Planned struct {
 	prepared *preparedPlan // see Prepared
 }
 
-// PlanFailed answers PlanJob if the job cannot be planned.
+// PlanFailed answers PlanJob if the job cannot be planned. The plan is repeated if Failure.Unreached is an outage.
 type PlanFailed struct {
 	Job     model.JobID
 	Failure model.Failure
+	// Worked reports that a store has answered this plan, and NeverAnswered that the one which has failed has not
+	// answered this process so far.
+	Worked, NeverAnswered bool
 }
 
 // Received is a message from an executor. Session is the shell's number for the stream on which it arrived; Send
@@ -85,6 +88,7 @@ type PublishDone struct {
 	Job    model.JobID
 	Step   commit.Step
 	Result commit.StepResult
+	Late   bool // that of the action
 }
 
 // PublishFailed reports that a publish step failed. Steps can be repeated. The core decides whether to repeat the step,
@@ -94,6 +98,8 @@ type PublishFailed struct {
 	Step    commit.Step
 	Failure model.Failure
 	Silent  bool // the shell has given up a brief step, which is not repeated
+	Worked  bool // a store has answered this try
+	Late    bool // that of the action
 }
 
 // Tick reports the time. Leases and grace periods expire only here.
@@ -134,6 +140,9 @@ type PublishStep struct {
 	Args commit.StepArgs
 	// Brief lets the shell give up the step if the store does not answer; see PublishFailed.Silent.
 	Brief bool
+	// Late is set if the job has ended; see settle.go. The shell releases the claim again, unless the answer reopens the
+	// job.
+	Late bool
 }
 
 // JobChanged notifies the clients that watch the job. The shell reads the new state with Core.Job.

@@ -29,6 +29,7 @@ type Core struct {
 	jobs    map[model.JobID]*job
 	jobList []*job // all stored jobs, in the order in which they were submitted
 	active  []*job // the jobs that have not ended, in the same order
+	late    []*job // ended jobs that may have a late step; see settle.go
 	// endedBytes is the approximate memory of ended jobs.
 	endedBytes int
 	sched      *scheduler.Scheduler
@@ -135,6 +136,7 @@ func (c *Core) Recovered(now time.Time) []Action {
 			c.restartPublish(j)
 		}
 	}
+	c.findLateSteps()
 	return c.collectActions()
 }
 
@@ -170,6 +172,9 @@ func (c *Core) advanceTo(now time.Time) {
 	for _, j := range c.active {
 		if !j.noProgramsSince.IsZero() {
 			j.noProgramsSince = now
+		}
+		if !j.outage.since.IsZero() {
+			j.outage.since = now
 		}
 		j.fetches.lastProgress = now
 	}
@@ -274,6 +279,9 @@ func (c *Core) append(e Entry) {
 		panic(fmt.Sprintf("core: an entry of its own making does not apply: %v", err))
 	}
 	c.noteGrowth(&e)
+	if e.JobEnded != nil {
+		c.findLateSteps()
+	}
 	c.emit(Append{Entry: e})
 }
 
@@ -291,8 +299,10 @@ func (Tick) handle(c *Core) {
 		}
 	}
 	for _, j := range c.active {
+		c.retryPlan(j)
 		c.retryPublish(j)
 	}
+	c.beginLateSteps()
 	c.advanceSchedules()
 	c.forgetOld()
 }
@@ -328,6 +338,9 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 		if t, waits := j.Pub.Deadline(); waits {
 			sooner(t)
 		}
+		if t, waits := j.planDeadline(); waits {
+			sooner(t)
+		}
 		if t, waits := c.timeoutOf(j); waits {
 			sooner(t)
 		}
@@ -335,6 +348,11 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 			sooner(t)
 		}
 		if t, waits := c.noExecutorDeadline(j); waits {
+			sooner(t)
+		}
+	}
+	for _, j := range c.late {
+		if t, waits := c.lateDeadline(j); waits {
 			sooner(t)
 		}
 	}

@@ -45,6 +45,7 @@ type Entry struct {
 	OutputDropped  *OutputDropped  `json:"output_dropped,omitempty"`
 	JobsForgotten  *JobsForgotten  `json:"jobs_forgotten,omitempty"`
 	JobReopened    *JobReopened    `json:"job_reopened,omitempty"`
+	JobCleaned     *JobCleaned     `json:"job_cleaned,omitempty"`
 
 	ExecutorRegistered *ExecutorRegistered `json:"executor_registered,omitempty"`
 
@@ -305,7 +306,7 @@ type JobStopping struct {
 	Failed *model.TaskStatus `json:"failed,omitempty"`
 }
 
-// JobEnded is the last entry of a job. Its Cleanup is done.
+// JobEnded ends a job. Its Cleanup is done, or was given up.
 type JobEnded struct {
 	Job     model.JobID    `json:"job"`
 	State   model.JobState `json:"state"`
@@ -313,4 +314,6 @@ type JobEnded struct {
 	Receipt *model.Receipt `json:"receipt,omitempty"`
 	// Repeated is set for an append whose plan has found its key in the output.
 	Repeated bool `json:"repeated,omitempty"`
+	// Outage states that the last publish step has got no answer, and is repeated later; see settle.go.
+	Outage bool `json:"outage,omitempty"`
 }

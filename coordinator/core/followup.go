@@ -86,7 +86,8 @@ func (c *Core) afterCleanup(j *job) {
 		c.end(j, j.Stopping.State, j.Stopping.Failure)
 	case j.followUp.State.Terminal():
 		last := j.followUp
-		c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: last.State, Failure: last.Failure, Receipt: last.Receipt}})
+		c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: last.State, Failure: last.Failure, Receipt: last.Receipt,
+			Outage: c.endsInOutage(j)}})
 		c.endPredecessor(j)
 	}
 }
@@ -112,5 +113,6 @@ func (c *Core) takeResult(j *job) {
 	j.Retries = followUp.Retries
 	j.Profile = followUp.Profile
 	j.Unsettled = followUp.Unsettled
+	j.Uncleaned = append(j.Uncleaned, followUp.Uncleaned...)
 	c.forget(followUp)
 }

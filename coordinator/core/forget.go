@@ -27,10 +27,11 @@ func (c *Core) forgetBeyondLimits() {
 }
 
 // mayForget reports whether a job has ended, and no job waits for its result. If a follow-up were removed before the
-// failed job has ended, that job would be continued again, and its rows published twice.
+// failed job has ended, that job would be continued again, and its rows published twice. A job with a late step stays
+// until that is done.
 func (c *Core) mayForget(j *job) bool {
 	before := c.jobs[j.Continues]
-	return j.State.Terminal() && (before == nil || before.State.Terminal())
+	return j.State.Terminal() && !j.hasLateStep() && (before == nil || before.State.Terminal())
 }
 
 // jsonBytes returns the size of a value as JSON.

@@ -74,7 +74,8 @@ type job struct {
 	EndedBytes int                 `json:"ended_bytes,omitempty"` // approximate memory of an ended job
 	// Unsettled is set for an ended job whose publish is neither finished nor undone.
 	Unsettled *unsettled          `json:"unsettled,omitempty"`
-	Undoing   []model.ManifestRef `json:"undoing,omitempty"` // the manifests of a reopened job
+	Undoing   []model.ManifestRef `json:"undoing,omitempty"`   // the manifests of a reopened job
+	Uncleaned []uncleaned         `json:"uncleaned,omitempty"` // of the ended job and its follow-ups; see settle.go
 	// Continues is the failed job whose work this job continues; see followup.go.
 	Continues model.JobID `json:"continues,omitempty"`
 	RunOf     model.JobID `json:"run_of,omitempty"` // the schedule that has started it; see schedule.go
@@ -98,7 +99,9 @@ type job struct {
 	whyNothing      string            // why the plan has nothing to do
 	unusedConf      model.JobConf     // of a plan that arrived after the job was stopped; Cleanup needs its directories
 	pubAction       commit.Action     // decision of the publication that is not carried out yet
-	pubFailure      *model.Failure    // of the last publish step that failed
+	pubFailure      *model.Failure    // of the last publish step, if that has failed
+	outage          outage
+	late            lateStep
 	progress        map[model.AttemptID]model.Progress
 	requests        requestSums
 	fullDisks       fullDisks
@@ -270,7 +273,7 @@ func (e Planned) handle(c *Core) {
 	if j == nil || !j.planning {
 		return
 	}
-	j.planning = false
+	j.planning, j.outage = false, outage{}
 	if j.Stopping != nil {
 		j.unusedConf = e.Plan.Conf
 		return
@@ -346,7 +349,7 @@ func (e PlanFailed) handle(c *Core) {
 	}
 	j.planning = false
 	if j.Stopping == nil {
-		c.stop(j, model.JobFailed, &e.Failure)
+		c.planFailed(j, e)
 	}
 }
 

@@ -25,6 +25,10 @@ func (c *Core) runPubAction(j *job) {
 				c.stopForNewPlan(j)
 				break
 			}
+			if isOutage(&f) { // the reason can be that of a check, or state that the outcome is unknown until the undo
+				f = *model.Failf(model.ReasonIO, "the step %s has failed %s: %s", next.Step, c.describeWait(j.outage.since),
+					f.Message)
+			}
 			// A table can accept a commit whose answer has failed, and a panic can follow the commit point. Only the undo
 			// shows that.
 			unanswered := j.Conf.ToTable != nil && f.Reason.Retryable()
@@ -72,7 +76,7 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 			f.Message))
 		return
 	}
-	if f.Reason == model.ReasonUnknownOutcome {
+	if f.Reason == model.ReasonUnknownOutcome && !c.endsInOutage(j) {
 		c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message})
 		return
 	}
@@ -80,7 +84,7 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	if s == commit.Undo {
 		why := strings.NewReplacer(untouchedText, "", unchangedText, "").Replace(j.Stopping.Failure.Message)
 		text = why + "; and the files with final names could not be removed again"
-		if f.Reason == model.ReasonInternal && j.Pub.Reached == commit.Check {
+		if (f.Reason == model.ReasonInternal || isOutage(f)) && j.Pub.Reached == commit.Check {
 			text = why + "; and it is not known whether the new data is committed"
 		}
 	}
@@ -94,6 +98,13 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	}
 	if j.Conf.ToTable != nil {
 		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
+	}
+	if isOutage(f) {
+		reason = model.ReasonIO
+	}
+	if c.endsInOutage(j) {
+		advice = fmt.Sprintf("the coordinator keeps trying; `sluice describe job %s` shows the job as unsettled meanwhile",
+			c.firstOfChain(j).ID)
 	}
 	message := fmt.Sprintf("%s: %s: %s", text, f.Message, advice)
 	c.end(j, model.JobFailed, &model.Failure{Reason: reason, Code: model.CodeUnsettled, Message: message})
@@ -122,7 +133,8 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 	first := c.firstOfChain(j)
 	r.Job, r.Submitted = first.ID, first.Submitted
 	forgotten := j.Stopping != nil // a stopped job was already removed from the executors
-	c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: state, Failure: f, Receipt: r, Repeated: j.Repeated}})
+	c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: state, Failure: f, Receipt: r, Repeated: j.Repeated,
+		Outage: c.endsInOutage(j)}})
 	if !forgotten {
 		c.sendForgetJob(j)
 	}
@@ -190,14 +202,21 @@ func (j *job) manifests() []model.ManifestRef {
 }
 
 func (e PublishDone) handle(c *Core) {
+	if e.Late && !c.endLateStep(e.Job, e.Step, nil) {
+		return
+	}
 	j := c.publishing(e.Job, e.Step)
 	if j == nil {
 		return
 	}
+	j.pubFailure, j.outage = nil, outage{}
 	c.append(Entry{PublishMoved: &PublishMoved{Job: j.ID, Step: e.Step, Result: e.Result}})
 }
 
 func (e PublishFailed) handle(c *Core) {
+	if e.Late && !c.endLateStep(e.Job, e.Step, &e.Failure) {
+		return
+	}
 	j := c.publishing(e.Job, e.Step)
 	if j == nil {
 		return
@@ -211,6 +230,7 @@ func (e PublishFailed) handle(c *Core) {
 		Unknown: f.Reason == model.ReasonUnknownOutcome,
 		Refused: f.Reason == model.ReasonUser || f.Reason == model.ReasonInternal,
 		Silent:  e.Silent,
+		Outage:  isOutage(&f), Patient: isOutage(&f) && c.outlasts(j, &f, e.Worked) && j.isPatient(),
 	})
 	if err != nil {
 		return // an answer to a step that was not asked for

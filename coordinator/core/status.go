@@ -49,7 +49,9 @@ func (c *Core) detail(j *job) string {
 	failsAt, lacksExecutor := c.noExecutorDeadline(j)
 	switch {
 	case j.State.Terminal():
-		return ""
+		return j.lateDetail()
+	case c.outageDetail(j) != "" && !lacksExecutor:
+		return c.outageDetail(j)
 	case j.Stopping != nil && (j.planning || step == ""):
 		return "stopping"
 	case j.Stopping != nil:

@@ -3,7 +3,6 @@ package core
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -18,9 +17,10 @@ import (
 // maxWitnessText limits the message that a task stores for each executor on which it has failed.
 const maxWitnessText = 4 << 10
 
-// unreachedBy returns the description of a failure that needs a comparison, and nil for any other failure.
+// unreachedBy returns the description of a failure that needs a comparison, and nil for any other failure. One
+// process has no other executors, and only waits for the end of an outage.
 func (c *Core) unreachedBy(id model.AttemptID, f *model.Failure) *scheduler.Unreached {
-	if c.cfg.OneProcess || f.Unreached == "" {
+	if f.Unreached == "" || (c.cfg.OneProcess && !isOutage(f)) {
 		return nil
 	}
 	u := &scheduler.Unreached{Reason: f.Reason, Outage: f.Unreached == model.UnreachedOutage}
@@ -34,20 +34,29 @@ func (c *Core) unreachedBy(id model.AttemptID, f *model.Failure) *scheduler.Unre
 // comparison has ended: then the job fails.
 func (c *Core) compare(x *executor, id model.AttemptID, message string, u *scheduler.Unreached) {
 	j := c.jobs[id.Task.Job]
+	message = truncate(message, maxWitnessText)
+	if !c.cfg.OneProcess {
+		message = onExecutor(x.id, message)
+	}
 	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: id, Unreached: u, Failure: model.Failure{
-		Reason: model.ReasonUnreached, Message: onExecutor(x.id, truncate(message, maxWitnessText))}}})
+		Reason: model.ReasonUnreached, Message: message}}})
 	v, ended := c.sched.Verdict(c.now, id.Task, c.cfg.NoExecutorGrace)
-	if !ended {
+	// The time of one process is short and has no setting, and a single request that hangs takes longer.
+	if !ended || (c.cfg.OneProcess && id.Number+1 < model.MaxTaskFailures) {
 		return
 	}
 	f := &model.Failure{Reason: v.Witness.Reason, Message: v.Witness.Message}
-	if !v.Witness.Outage {
+	if v.Witness.Outage {
+		j.outage.since = c.now.Add(-v.Outage) // the cleanup does not wait for it again
+	} else {
 		j.replanIfChanged(id.Task, f)
 	}
 	switch {
+	case c.cfg.OneProcess:
+		f.Message = fmt.Sprintf("task %s has failed %s: %s", id.Task, c.describeWait(j.outage.since), f.Message)
 	case v.Witness.Outage && v.Outage >= c.cfg.NoExecutorGrace:
-		f.Message = fmt.Sprintf("task %s has failed on %s for %v, and --executor-timeout is %v; %s", id.Task,
-			nameExecutors(v.Tried), v.Outage.Truncate(time.Second), c.cfg.NoExecutorGrace, f.Message)
+		f.Message = fmt.Sprintf("task %s has failed on %s %s; %s", id.Task, nameExecutors(v.Tried),
+			c.describeWait(j.outage.since), f.Message)
 	case len(v.Tried) > 1 || f.Reason.Retryable():
 		f.Message = fmt.Sprintf("task %s has failed on %s; %s", id.Task, nameExecutors(v.Tried), f.Message)
 	}
@@ -111,7 +120,11 @@ func (c *Core) describeOutage(j *job) string {
 	if len(on) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("an input or output has not answered %s since %s, and is tried for %v", nameExecutors(on),
+	who := nameExecutors(on) + " "
+	if c.cfg.OneProcess {
+		who = ""
+	}
+	text := fmt.Sprintf("an input or output has not answered %ssince %s, and is tried for %v", who,
 		since.UTC().Format("15:04:05"), c.cfg.NoExecutorGrace)
 	if j.lastFailed != "" {
 		text += "; the last failure: " + j.lastFailed

@@ -187,7 +187,6 @@ func TestFailuresThatNeedNoComparison(t *testing.T) {
 		"one executor":        {Config{}, []string{"a"}, noKeys, 1, "(user): on executor a: no credentials"},
 		"one executor, skips": {Config{}, []string{"a"}, skips("/in/0"), 1, "publish j: record"},
 		"one process":         {Config{OneProcess: true}, []string{"a"}, noKeys, 1, "(user): no credentials"},
-		"one process, outage": {Config{OneProcess: true}, []string{"a"}, silence, 4, "(io): task j.0.0 failed 4 times"},
 		"a damaged file": {Config{}, []string{"a", "b"}, answer{skipped: []model.BadFile{{Path: "/in/0"}}}, 1,
 			"publish j: record"},
 	} {
@@ -292,6 +291,19 @@ func TestAnOutageIsWaitedForUntilTheTimeout(t *testing.T) {
 		r.do("executors")
 		r.want("as failed (io): task j.0.", strings.Join(executors, ", ")+" for 1m", "--executor-timeout is 1m0s; on executor ",
 			"!set aside")
+	}
+}
+
+// A request that hangs takes longer than the grace period, and its task keeps its four attempts.
+func TestOneProcessWaitsForAnOutage(t *testing.T) {
+	for attemptSeconds, failsAfter := range map[int]int{10: 70, 100: 400} {
+		r := newTrial(t, Config{OneProcess: true}, "a")
+		r.submit("j", 1)
+		away := on("a", answer{after: time.Duration(attemptSeconds) * time.Second, failure: silence.failure})
+		r.run(failsAfter-1, away)
+		r.want("!job_stopping")
+		r.run(20, away)
+		r.want("as failed (io): task j.0.0 has failed for ", "!executor-timeout", "!on executor")
 	}
 }
 

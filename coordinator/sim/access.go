@@ -44,9 +44,12 @@ func (w *World) storeAway() bool {
 	return true
 }
 
-// storeGone begins an outage that lasts longer than any run.
+// forever is longer than any run.
+const forever = 1000 * time.Hour
+
+// storeGone begins an outage that does not end.
 func (w *World) storeGone() bool {
-	w.storeBack = 1000 * time.Hour
+	w.storeBack = forever
 	return true
 }
 
@@ -76,10 +79,10 @@ func (a *attempt) unreached() *model.Failure {
 	default:
 		return nil
 	}
-	f := model.Failf(model.ReasonInput, "no such file or directory")
 	if kind == model.UnreachedOutage {
-		f = model.Failf(model.ReasonIO, "the store does not answer")
+		return noAnswer()
 	}
+	f := model.Failf(model.ReasonInput, "no such file or directory")
 	f.Unreached = kind
 	return f
 }

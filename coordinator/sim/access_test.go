@@ -15,3 +15,20 @@ func TestJobsEndWithoutTheStore(t *testing.T) {
 		}
 	}
 }
+
+func TestShortOutagesInEveryPhaseEndNoJob(t *testing.T) {
+	r := sumOf(t, 20/slowdown, Options{Only: []Fault{StoreAway}, Executors: leastIsolated})
+	if r.Succeeded != r.Jobs || r.Faults[StoreAway] == 0 {
+		t.Errorf("%d of %d jobs succeeded in %d outages, want all", r.Succeeded, r.Jobs, r.Faults[StoreAway])
+	}
+}
+
+func TestOutputsAreSettledAfterLongOutages(t *testing.T) {
+	testpart.Only(t, "slow")
+	for _, others := range [][]Fault{nil, {CoordinatorCrash, LeaderChange, LogSnapshot}, {RepeatedSubmit, Cancelled}} {
+		r := sumOf(t, 60/slowdown, Options{Only: append(others, LongOutage)})
+		if r.Succeeded == r.Jobs && slowdown == 1 {
+			t.Errorf("%v: all %d jobs succeeded, want some that fail", others, r.Jobs)
+		}
+	}
+}

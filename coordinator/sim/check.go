@@ -33,6 +33,8 @@ import (
 //     deaths, and fails its job, and no other, after four. An orderly stop is no death.
 //  15. After its timeout a job starts no attempt. It fails neither before its timeout nor after its commit.
 //  16. No older process gets a new plan, neither as a task nor as an entry; see upgrade.go.
+//  17. An outage of the store ends a plan or a publication only after the grace period. When the store is back, the
+//     output of an ended job has only its old files or only its new ones; see outages.go.
 //
 // capacity.go, autoscaler.go and scratch.go have the checks from 20 on, which concern the use of resources.
 type checker struct {

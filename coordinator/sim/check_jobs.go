@@ -55,10 +55,10 @@ func (c *checker) jobEntry(e *core.Entry) {
 	}
 }
 
-// reopened records that a job continues its publish because the client submitted it again.
+// reopened records that a job continues its publish, because the client submitted it again or its store is back.
 func (c *checker) reopened(id model.JobID) {
 	j := c.job(id)
-	if j.ended == nil || (!j.gaveUp && !strings.Contains(j.ended.Failure.Message, "could not be removed")) {
+	if j.ended == nil || !j.ended.Failure.HasCode(model.CodeUnsettled) {
 		c.fail(5, "job %s continues its publish, but had not ended with an unfinished one", id)
 	}
 	j.rank = rankPublishing
@@ -113,6 +113,7 @@ func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 	switch {
 	case c.failsByPlanOrTime(id, j, f):
 	case j.mustFail != "":
+	case c.failsByOutage(id, f):
 	case f.Reason == model.ReasonExecutorLost && c.killedExecutors(id):
 	case f.Reason == model.ReasonIO && c.hungEverywhere(id, f):
 	case f.Reason == model.ReasonNoExecutors:
@@ -207,7 +208,7 @@ func (c *checker) ended(e *core.JobEnded) {
 	}
 	if (e.State == model.JobSucceeded) != j.committed {
 		// If a committed publish cannot be finished, the job fails with this message.
-		if !j.committed || c.w.jobOf(e.Job).publishErrors == 0 ||
+		if sj := c.w.jobOf(e.Job); !j.committed || (sj.publishErrors == 0 && !sj.outages.met) ||
 			!strings.Contains(e.Failure.Message, "the new data is committed") {
 			c.fail(1, "job %s ends as %s, which contradicts committed=%v", e.Job, e.State, j.committed)
 		}
@@ -228,7 +229,7 @@ func (c *checker) output(e *core.JobEnded, j *jobState) {
 	sj := c.w.jobOf(e.Job)
 	d := sj.dir
 	if e.State != model.JobSucceeded {
-		if !j.gaveUp && !strings.Contains(e.Failure.Message, "could not be removed") && !slices.Equal(d.view(), d.old) {
+		if !j.gaveUp && !e.Failure.HasCode(model.CodeUnsettled) && !slices.Equal(d.view(), d.old) {
 			c.fail(1, "job %s ended as %s, but the output has changed to %v", e.Job, e.State, d.view())
 		}
 		return
@@ -290,7 +291,7 @@ func (c *checker) over() bool {
 	}
 	c.calmedAt = cmp.Or(c.calmedAt, c.w.now)
 	// An executor without a session is informed about the end of a job when it registers again.
-	if c.w.now-c.calmedAt < 45*time.Second {
+	if c.w.now-c.calmedAt < 45*time.Second || c.w.mayStillSettle() {
 		return false
 	}
 	c.nothingLeft()
@@ -312,7 +313,8 @@ func (c *checker) nothingLeft() {
 	for _, id := range slices.Sorted(maps.Keys(c.jobs)) {
 		d, j := c.w.jobOf(id).dir, c.jobs[id]
 		// After repeated failures of the cleanup the files remain, until the next job with this output removes them.
-		stuck := !j.cleaned && c.w.jobOf(id).publishErrors > 0
+		stuck := !j.cleaned && (c.w.jobOf(id).publishErrors > 0 || c.w.storeIsGone())
+		c.settled(id)
 		if len(d.staged) > 0 && !stuck {
 			c.fail(9, "job %s has ended, but these staged files were not removed: %v", id, slices.Sorted(maps.Keys(d.staged)))
 		}

@@ -123,6 +123,7 @@ func (c *checker) plans(leader *coordinator, heap int64) {
 	}
 	inLine := len(c.unplanned()) > len(leader.plans) ||
 		slices.ContainsFunc(leader.plans, func(p *simPlan) bool { return p.Activity == core.PlanComputes })
+	isBusy = isBusy || (c.w.storeBack > 0 && c.w.now < c.w.storeBack+2*longestInLine) // plans pause during an outage
 	switch {
 	case isBusy || len(computing) > 0 || !inLine || c.w.cluster.hasOlder():
 		leader.idleSteps = 0

@@ -64,6 +64,7 @@ const (
 	FileDenied                    // from now on, an executor is refused the bytes of some input files
 	FileGone                      // all executors are refused the bytes of one input file
 	StoreAway                     // the store does not answer for some seconds
+	LongOutage                    // the store does not answer for longer than jobs wait
 	StoreGone                     // from now on, the store does not answer
 	Backfill                      // many jobs are submitted at once, whose plans do not fit into the coordinator together
 	KillerPlan                    // a plan needs more memory than a coordinator has
@@ -85,7 +86,7 @@ var faultNames = [numFaults]string{
 	"repeated submit", "all executors gone",
 	"no duckdb", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
-	"broken link", "no access", "no route", "file denied", "file gone", "store away", "store gone",
+	"broken link", "no access", "no route", "file denied", "file gone", "store away", "long outage", "store gone",
 	"backfill", "killer plan", "plan waits", "handover", "job timeout",
 }
 
@@ -128,7 +129,7 @@ func (w *World) drawProfile() profile {
 	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader, Firewall, SlowCluster} {
 		p.enabled[f] = w.rng.chance(120)
 	}
-	for _, f := range []Fault{BrokenLink, NoAccess, NoRoute, FileDenied, FileGone} {
+	for _, f := range []Fault{BrokenLink, NoAccess, NoRoute, FileDenied, FileGone, LongOutage} {
 		p.enabled[f] = w.rng.chance(120)
 	}
 	p.enabled[StoreGone] = w.rng.chance(40)
@@ -199,7 +200,7 @@ func (w *World) oneFault() {
 		{ConnectionsReset, w.resetConnections}, {BusyHolder, w.atRandom((*executor).refuseStreams)},
 		{HandOver, w.handOver},
 		{SlowCluster, w.slowCluster},
-		{BrokenLink, w.breakLink}, {StoreAway, w.storeAway}, {StoreGone, w.storeGone},
+		{BrokenLink, w.breakLink}, {StoreAway, w.storeAway}, {LongOutage, w.longOutage}, {StoreGone, w.storeGone},
 		{NoAccess, w.loseAccess(w.drawAccess(model.UnreachedRefused))},
 		{NoRoute, w.loseAccess(w.drawAccess(model.UnreachedOutage))},
 		{FileDenied, w.loseAccess(func() access { return access{files: true} })},

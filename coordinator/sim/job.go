@@ -43,6 +43,7 @@ type simJob struct {
 	bad        bool // a fault of the job itself has happened, so it may fail in an isolated run
 	// publishErrors counts the simulated failures of publish steps.
 	publishErrors int
+	outages       outages
 	kills         func(model.TaskID) bool // which tasks kill their executors; nil for none
 	hungFile      bool                    // see drawHungFile
 
@@ -184,6 +185,10 @@ func (w *World) jobOf(id model.JobID) *simJob {
 // finishPlan ends the plan of a job in a coordinator process.
 func (w *World) finishPlan(c *coordinator, id model.JobID) {
 	j := w.jobOf(id)
+	if w.meetsOutage(j) {
+		c.receive(core.PlanFailed{Job: id, Failure: *noAnswer()})
+		return
+	}
 	if w.hit(PlanError, 200) {
 		j.bad = true
 		c.receive(core.PlanFailed{Job: id, Failure: *model.Failf(model.ReasonInput, "a footer cannot be read")})

@@ -13,6 +13,7 @@ import (
 // random numbers would decide whether a thousand seeds are enough.
 var rareRuns = map[planted.Bug]Options{
 	planted.WaveFailsJobs:     {Only: []Fault{SpotWave}, Executors: leastIsolated},
+	planted.NeverSettled:      {Only: []Fault{LongOutage}},
 	planted.NobodyGivesWay:    {Only: []Fault{TightScratch}},
 	planted.ReducersUnlimited: {Only: []Fault{TightScratch}},
 }

@@ -121,6 +121,9 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 		sum.GaveWay += r.GaveWay
 		sum.Collected += r.Collected
 		sum.Stopped += r.Stopped
+		for f, n := range r.Faults {
+			sum.Faults[f] += n
+		}
 	}
 	t.Logf("%d jobs, %d succeeded, %d outputs lost, %d sources followed, %d attempts failed to read, %d stopped",
 		sum.Jobs, sum.Succeeded, sum.MapsLost, sum.Followed, sum.Unread, sum.Stopped)

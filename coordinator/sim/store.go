@@ -250,7 +250,13 @@ func (s *publishing) next() {
 	}
 	var err error
 	op := s.ops[s.done]
-	if s.done == s.breaksAt {
+	delay := 5 * time.Millisecond
+	if w.meetsOutage(s.j) {
+		if s.done > 0 && w.rng.chance(500) {
+			_ = op(&s.result) // the outage has begun between the request and its answer
+		}
+		err, delay = noAnswer(), 12*time.Second
+	} else if s.done == s.breaksAt {
 		if w.rng.chance(500) {
 			err = op(&s.result) // the operation succeeds, but its answer is lost
 		}
@@ -270,9 +276,10 @@ func (s *publishing) next() {
 	if errors.Is(err, errMissing) && w.cluster.leader == s.c {
 		w.fail("publish step %s of %s: %v", s.a.Step, s.a.Job, err)
 	}
-	answer := core.Event(core.PublishDone{Job: s.a.Job, Step: s.a.Step, Result: s.result})
+	answer := core.Event(core.PublishDone{Job: s.a.Job, Step: s.a.Step, Result: s.result, Late: s.a.Late})
 	if err != nil {
-		answer = core.PublishFailed{Job: s.a.Job, Step: s.a.Step, Failure: *model.AsFailure(err, model.ReasonIO)}
+		answer = core.PublishFailed{Job: s.a.Job, Step: s.a.Step, Failure: *model.AsFailure(err, model.ReasonIO),
+			Worked: s.done > 1, Late: s.a.Late}
 	}
-	w.after(w.rng.span(0, 5*time.Millisecond), func() { s.c.receive(answer) })
+	w.after(w.rng.span(0, delay), func() { s.c.receive(answer) })
 }

@@ -41,6 +41,12 @@ const (
 	SkippedUnconfirmed Bug = "skipped unconfirmed"
 	// OutageBlamed attributes the failures during an outage of the store to the executors.
 	OutageBlamed Bug = "outage blamed"
+	// PlanEndsAtOutage fails a job whose plan gets no answer from the store.
+	PlanEndsAtOutage Bug = "plan ends at outage"
+	// PublishEndsAtOutage gives a publish step only its usual tries during an outage.
+	PublishEndsAtOutage Bug = "publish ends at outage"
+	// NeverSettled leaves the output as it is when an outage has ended its job.
+	NeverSettled Bug = "never settled"
 	// BothEndsSetAside treats the two directions of a broken link as two faults.
 	BothEndsSetAside Bug = "both ends set aside"
 	// DeathsNeverFail repeats a task that kills its executors for ever.
@@ -72,6 +78,7 @@ var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpi
 	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored,
 	AllAdmitted, NobodyGivesWay, ReducersUnlimited,
 	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside,
+	PlanEndsAtOutage, PublishEndsAtOutage, NeverSettled,
 	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
 	PlansUnlimited, WaitingPlanHoldsUp, PlanDeathsIgnored, PlanNotAlone, HandoverCounts, TimeoutFromPlan,
 }

@@ -314,7 +314,8 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 		Open: func(ctx context.Context) (executor.Session, error) { return pipe.OpenSession(ctx) },
 		Run: func(ctx context.Context, dir string, budget int64, a model.Assignment,
 			progress func(model.Progress)) (model.AttemptResult, error) {
-			return run(ctx, dir, cmp.Or(e.o.attemptMemory, budget), a, progress)
+			res, err := run(ctx, dir, cmp.Or(e.o.attemptMemory, budget), a, progress)
+			return res, withoutOutageOfDisks(err)
 		},
 		// The plan of a job with queries needs DuckDB, so it is known to exist before the first attempt.
 		DuckDB: duckdb.Tested, Commands: true, MaxReducing: process.MaxReducing(e.o.Memory),
@@ -324,6 +325,16 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 		ex.Adopt(e.adopted)
 	}
 	return ex, err
+}
+
+// withoutOutageOfDisks keeps the error of a file from counting as an outage. One process waits only for stores: its own
+// disk is more likely damaged than away.
+func withoutOutageOfDisks(err error) error {
+	isOwn := func(string) bool { return true }
+	if model.UnreachedBy(err, nil) == model.UnreachedOutage && model.UnreachedBy(err, isOwn) == "" {
+		return model.Unreached("").Mark(err)
+	}
+	return err
 }
 
 // watch waits for the job. Cancelling ctx asks the job to stop; cancelling all stops coordinator and executor.

@@ -18,6 +18,7 @@ type bucket struct{ w *Work }
 
 func (b bucket) prepare(ctx context.Context, uuid string, o publish.Order) (claim, publish.Prepared, error) {
 	c, p, err := remote.Prepare(ctx, b.w.Stores, o.Out, o.Job, uuid, o.Mode)
+	b.noteFailure(o.Job, o.Out, err)
 	if err != nil || c == nil {
 		return nil, p, err
 	}
@@ -31,9 +32,17 @@ func (b bucket) isClaimed(ctx context.Context, out string) (bool, error) {
 func (b bucket) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
 	c, err := remote.Adopt(ctx, b.w.Stores, conf)
 	if err != nil {
+		b.noteFailure(conf.Job, conf.Out, err)
 		return nil, err
 	}
 	return c, nil
+}
+
+// noteFailure gets the result of taking a claim. An outage can begin after the claim was created.
+func (b bucket) noteFailure(job model.JobID, out string, err error) {
+	if model.UnreachedBy(err, nil) == model.UnreachedOutage {
+		b.w.mayHaveClaimIn(job, out)
+	}
 }
 
 func (b bucket) publisher(model.JobID) (publisher, error) {

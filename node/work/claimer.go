@@ -43,7 +43,7 @@ func (c *claimer) Settle(ctx context.Context, out string) error {
 	if err != nil {
 		return err
 	}
-	return held.Abandon(p.StagingDir)
+	return c.abandon(held, p)
 }
 
 // Claim implements plan.Claimer.
@@ -98,9 +98,17 @@ func (c *claimer) Abandon() (err error) {
 		return nil
 	}
 	if held := c.take(c.job.Job); held != nil {
-		return held.Abandon(c.prepared.StagingDir)
+		return c.abandon(held, c.prepared)
 	}
 	return nil
+}
+
+func (c *claimer) abandon(held claim, p publish.Prepared) error {
+	err := held.Abandon(p.StagingDir)
+	if err != nil {
+		c.mayHaveClaim(c.job.Job, held)
+	}
+	return err
 }
 
 // beginInTable writes the record of a job, which excludes no other writer, and returns the next version of its read

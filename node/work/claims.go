@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/internal/clock"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -112,26 +113,50 @@ func (w *Work) take(job model.JobID) claim {
 // releasePause is the time between two tries to give up a claim.
 const releasePause = 2 * time.Second
 
+// mayHaveClaim records a claim that is closed, and may not have been removed. Only one in a bucket excludes other jobs
+// then.
+func (w *Work) mayHaveClaim(job model.JobID, c claim) {
+	if inBucket, ok := c.(*remote.Claim); ok {
+		w.mayHaveClaimIn(job, inBucket.Out)
+	}
+}
+
+func (w *Work) mayHaveClaimIn(job model.JobID, outs ...string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, out := range outs {
+		w.unreleased[job] = lists.AppendNew(w.unreleased[job], out)
+	}
+}
+
+// takeUnreleased returns the outputs that mayHaveClaimIn has recorded, and removes them from the map.
+func (w *Work) takeUnreleased(job model.JobID) []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	outs := w.unreleased[job]
+	delete(w.unreleased, job)
+	return outs
+}
+
 // Release implements coordinator.Work. A claim in a bucket names this process, and so excludes the jobs of this host
 // until it is rewritten. That is repeated, because the store can have an outage.
 func (w *Work) Release(ctx context.Context, job model.JobID) (err error) {
 	defer func() { err = errors.Join(err, w.removeResult(ctx, job)) }()
-	held := w.take(job)
-	if held == nil {
-		return nil
-	}
-	c, inBucket := held.(*remote.Claim)
-	if err := held.Close(); err != nil || !inBucket {
-		return err
-	}
-	for {
-		if err := c.Resign(ctx); err == nil || errors.Is(err, fs.ErrNotExist) {
-			return nil
+	if held := w.take(job); held != nil {
+		if err := held.Close(); err != nil {
+			return err
 		}
-		if clock.Sleep(ctx, releasePause) != nil {
+		w.mayHaveClaim(job, held)
+	}
+	for outs := w.takeUnreleased(job); len(outs) > 0; {
+		if err := remote.Disown(ctx, w.Stores, outs[0], job); err == nil || errors.Is(err, fs.ErrNotExist) {
+			outs = outs[1:]
+		} else if clock.Sleep(ctx, releasePause) != nil {
+			w.mayHaveClaimIn(job, outs...)
 			return ctx.Err()
 		}
 	}
+	return nil
 }
 
 // Close releases the claims without removing them. The next coordinator claims the outputs of its jobs again.

@@ -47,14 +47,16 @@ type Work struct {
 	mu      sync.Mutex // guards the maps
 	claims  map[model.JobID]claim
 	results map[model.JobID]*rows.Dir // of the jobs that stage a result
-	waiting map[model.JobID]string    // why the plan of a job waits
+	// unreleased has the outputs in buckets that may have a claim of a job, although the job does not hold it.
+	unreleased map[model.JobID][]string
+	waiting    map[model.JobID]string // why the plan of a job waits
 }
 
 // New returns the work of a coordinator.
 func New(c Config) *Work {
 	c.FS = c.Guard.FS(c.FS)
 	return &Work{Config: c, claims: map[model.JobID]claim{}, results: map[model.JobID]*rows.Dir{},
-		waiting: map[model.JobID]string{}}
+		unreleased: map[model.JobID][]string{}, waiting: map[model.JobID]string{}}
 }
 
 // Plan implements coordinator.Work.
@@ -150,6 +152,7 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		return res, nil
 	}
 	if err := claim.End(); err != nil {
+		w.mayHaveClaim(args.Conf.Job, claim)
 		return res, fmt.Errorf("the claim on %s cannot be removed: %w", args.Conf.Out, err)
 	}
 	return res, w.removeResult(ctx, args.Conf.Job)

@@ -39,6 +39,7 @@ type Set struct {
 	web webstore.Hosts
 
 	onThrottled atomic.Pointer[func(int64)]
+	answered    sync.Map // of *atomic.Bool, by the name of a store
 
 	mu      sync.Mutex // guards the following fields; not held while a bucket is opened or a source is called
 	buckets map[string]*entry
@@ -169,6 +170,7 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
 		if e.err == nil {
 			e.bucket.SetCaveat(caveat)
+			e.bucket.ShareAnswers(s.answersOf(u, g))
 			if file, ok := backend.(*webstore.Store); ok {
 				file.Limit(e.bucket)
 			}
@@ -181,6 +183,17 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 	if model.UnreachedBy(e.err, nil) == "" { // the credentials or settings of this process are missing or wrong
 		e.err = model.UnreachedRefused.Mark(e.err)
 	}
+}
+
+// answersOf returns whether the store of a URL has answered. All buckets of S3 at one endpoint are in one store.
+func (s *Set) answersOf(u storage.URL, g *grant.Grant) *atomic.Bool {
+	store := u.Scheme + "://" + u.Bucket
+	if u.Scheme == storage.S3 {
+		store = withGrant(s.opt.S3, g).Endpoint
+	}
+	known, _ := s.answered.LoadOrStore(store, new(atomic.Bool))
+	answered, _ := known.(*atomic.Bool)
+	return answered
 }
 
 // withGrant returns options with the settings of a grant, which may be nil.

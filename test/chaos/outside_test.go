@@ -109,6 +109,17 @@ var outside = []scenario{
 		}
 		r.fired = true
 	}},
+	{name: "object store gone while publishing", coordinators: 1, executors: 2, before: func(t *testing.T, r *run) {
+		r.store = startStore(t)
+		r.out, r.written = "s3://lake/out", filepath.Join(r.store.data, "lake", "out")
+	}, fault: func(r *run) {
+		s := r.job.until("publishing", func(s jobStatus) bool { return s.State == "publishing" || s.ended() })
+		r.store.kill()
+		if r.fired = !s.ended(); r.fired {
+			r.idle(r.some(45_000, 55_000)) // longer than four tries of a step, and shorter than --executor-timeout
+		}
+		r.store.start(r.t)
+	}},
 }
 
 // idle waits while a fault lasts.

@@ -65,6 +65,9 @@ type Failed struct {
 	Pending bool
 	// Silent is set by Cleanup if the store does not answer, and the job does not wait for it. The step is not repeated.
 	Silent bool
+	// Outage is set if the store has not answered. Such failures are counted apart from the others, and are retryable.
+	// Patient is set as long as the caller waits for the end of the outage: the step is repeated without a limit then.
+	Outage, Patient bool
 }
 
 // Restarted reports that the process which carried out the steps has ended: no step is in progress.
@@ -117,9 +120,26 @@ const (
 type Publication struct {
 	State
 	underway Step
-	tries    int // of the next step
+	tries    tries // of the next step
 	retryAt  time.Time
 	again    bool // files are missing: the next step is Undo
+}
+
+// tries counts the failures of a step.
+type tries struct{ all, outages int }
+
+// add counts a failure, and returns the number of those that count toward the limit. An outage thus does not use up the
+// tries for the failures after it.
+func (t *tries) add(e Failed) int {
+	t.all++
+	if !e.Outage {
+		return t.all - t.outages
+	}
+	t.outages++
+	if e.Patient {
+		return 0
+	}
+	return t.all
 }
 
 // State is the durable part of a publication: the result of Begin, Stop and Done. After a restart, the caller continues
@@ -199,12 +219,12 @@ func (p *Publication) Step(now time.Time, e Event) (Action, error) {
 		}
 		p.Stopping = true
 		p.again = false
-		p.tries = 0
+		p.tries = tries{}
 		p.retryAt = time.Time{}
 	case Restarted:
 		p.underway = ""
 		p.again = false
-		p.tries = 0
+		p.tries = tries{}
 		p.retryAt = time.Time{}
 	case Done:
 		if err := p.done(e); err != nil {
@@ -232,7 +252,7 @@ func (p *Publication) done(e Done) error {
 	}
 	p.underway = ""
 	p.again = false
-	p.tries = 0
+	p.tries = tries{}
 	p.retryAt = time.Time{}
 	p.Reached = e.Step
 	if e.Step == Undo && e.Committed {
@@ -250,39 +270,42 @@ func (p *Publication) failed(now time.Time, e Failed) (Action, error) {
 	}
 	p.underway = ""
 	p.retryAt = time.Time{}
-	p.tries++
+	counted := p.tries.add(e)
+	if e.Outage { // its reason can be that of the work which it has interrupted
+		e.Retryable, e.Unknown, e.Refused = true, false, false
+	}
 	if p.Stopping && e.Step != Undo && e.Step != Cleanup {
-		p.tries = 0
+		p.tries = tries{}
 		return p.next(now), nil // the publication was stopped while the step ran, so another step is next
 	}
 	if e.Lost && e.Step == Rename && p.Rewrites < maxAgain {
 		p.again = true
-		p.tries = 0
+		p.tries = tries{}
 		return p.next(now), nil
 	}
 	switch e.Step {
 	case Finish:
-		if p.tries >= maxForward || e.Unknown || e.Refused {
+		if counted >= maxForward || e.Unknown || e.Refused {
 			return Action{Verdict: Stuck, Step: Finish}, nil
 		}
 	case Cleanup, Undo:
 		if e.Pending {
 			break // without a limit on the time
 		}
-		if p.again && p.tries >= maxTries {
+		if p.again && counted >= maxTries {
 			p.again = false
 			return Action{Verdict: GiveUp, Step: e.Step}, nil
 		}
-		if p.tries >= maxTries || e.Silent {
+		if counted >= maxTries || e.Silent {
 			// Remaining files are found by the record and the claim. The result of the job does not change.
 			return p.skip(e.Step, now), nil
 		}
 	default:
-		if !e.Retryable || p.tries >= maxTries {
+		if !e.Retryable || counted >= maxTries {
 			return Action{Verdict: GiveUp, Step: e.Step}, nil
 		}
 	}
-	p.retryAt = now.Add(min(minPause<<min(p.tries-1, 16), maxPause))
+	p.retryAt = now.Add(min(minPause<<min(p.tries.all-1, 16), maxPause))
 	return Action{Verdict: Wait, Step: e.Step}, nil
 }
 

@@ -167,14 +167,33 @@ func (c *Claim) Resign(ctx context.Context) error {
 	if err := c.Close(); err != nil {
 		return err
 	}
-	now, info, err := c.place.readClaim(ctx, c.Number) // a renewal may have been in progress
-	if err != nil || now.Job != c.Job {
+	return c.place.resign(ctx, c.Number)
+}
+
+// Disown is Resign for all claims that a job has left in an output. None of them may be open.
+func Disown(ctx context.Context, buckets Buckets, out string, job model.JobID) error {
+	p, err := openPlace(ctx, buckets, out, job, "")
+	if err != nil {
+		return err
+	}
+	numbers, err := p.newClaim().Claims.List(ctx)
+	for _, n := range numbers {
+		if failed := p.resign(ctx, n); !storage.IsKind(failed, storage.NotFound) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+func (p place) resign(ctx context.Context, number int) error {
+	now, info, err := p.readClaim(ctx, number) // a renewal may have been in progress
+	if err != nil || now.Job != p.job || now.Resigned {
 		return err
 	}
 	now.Resigned = true
 	b, err := json.Marshal(now)
 	if err == nil {
-		_, err = c.place.bucket.Replace(ctx, info.Key, b, info.ETag)
+		_, err = p.bucket.Replace(ctx, info.Key, b, info.ETag)
 	}
 	return err
 }

@@ -278,7 +278,7 @@ func (c *Claim) commit(ctx context.Context, now recorded) (r table.Result, err e
 	r, err = c.table.Commit(ctx, &change, stored)
 	if isRefusal(err) {
 		if err := stored.giveUp(ctx); err != nil {
-			return r, model.Failf(model.ReasonIO, "recording that the commit has failed: %s", err.Error())
+			return r, model.Failf(model.ReasonIO, "recording that the commit has failed: %w", table.OnlyOutage(err))
 		}
 	}
 	// An overwrite must not replace rows that it has not seen, but it sees them if it reads the table again.

@@ -88,7 +88,7 @@ func uncertain(err error) error {
 	if err == nil {
 		return nil
 	}
-	return model.Failf(model.ReasonIO, "%s", err.Error())
+	return model.Failf(model.ReasonIO, "%w", table.OnlyOutage(err))
 }
 
 func (t *Table) newCommitter(ctx context.Context, change *table.Change, tries table.Tries) (*committer, error) {

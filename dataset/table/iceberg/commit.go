@@ -106,8 +106,8 @@ func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tri
 // undecided returns an error that leaves the outcome open. Callers take a failure of ReasonUser as a certain refusal.
 func (t *Table) undecided(err error) error {
 	if model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser {
-		return model.Failf(model.ReasonUnknownOutcome, "table %s: it is not known whether the commit has succeeded: %s. "+
-			"No file was removed; `sluice gc` ends the job later", t.name, err.Error())
+		return model.Failf(model.ReasonUnknownOutcome, "table %s: it is not known whether the commit has succeeded: %w. "+
+			"No file was removed; `sluice gc` ends the job later", t.name, table.OnlyOutage(err))
 	}
 	return err
 }
@@ -272,8 +272,8 @@ func (c *committer) finish(ctx context.Context, committed *try) table.Result {
 func (c *committer) abandon(ctx context.Context, reason error) error {
 	if err := c.removeUnused(ctx, nil); err != nil {
 		// The reason is not wrapped: the caller would remove the data files, and a stored try could be sent again.
-		return model.Failf(model.ReasonIO, "the manifests of a commit that has not happened were not removed: %s",
-			errors.Join(err, reason).Error())
+		return model.Failf(model.ReasonIO, "the manifests of a commit that has not happened were not removed: %w",
+			errors.Join(table.OnlyOutage(err), table.OnlyOutage(reason)))
 	}
 	return reason
 }

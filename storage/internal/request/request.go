@@ -3,7 +3,6 @@ package request
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -51,24 +50,17 @@ func WithoutURL(err error) error {
 // Unanswered classifies the error of a request without an answer. Most are temporary; unknown host names and untrusted
 // certificates are not. endpoint and roots name the settings for the store's address and for trusted authorities.
 func Unanswered(err error, endpoint, roots string) *storage.Error {
-	var (
-		dns    *net.DNSError
-		cert   *tls.CertificateVerificationError
-		signer x509.UnknownAuthorityError
-		host   x509.HostnameError
-	)
 	e := &storage.Error{Kind: storage.Invalid, Err: WithoutURL(err)}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		e.Kind = storage.Timeout
-	case errors.As(err, &dns) && dns.IsNotFound:
-		e.Advice = "check the endpoint and the bucket's name"
-	case errors.As(err, &signer):
-		e.Advice = "set " + roots + " to a file with the certificate of the authority that signed the server's"
-	case errors.As(err, &cert), errors.As(err, &host):
-	default:
+	case !storage.IsWrongAddress(err):
 		e.Kind = storage.Unavailable
 		e.Advice = "check " + endpoint + ", and the network between this machine and the store"
+	case errors.As(err, new(*net.DNSError)):
+		e.Advice = "check the endpoint and the bucket's name"
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		e.Advice = "set " + roots + " to a file with the certificate of the authority that signed the server's"
 	}
 	return e
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // statusTokenExpired is the status with which the specification reports an expired token.
@@ -28,6 +29,8 @@ type Error struct {
 	retryAfter time.Duration
 	// exhausted reports that the request has waited for the catalog as long as it may.
 	exhausted bool
+	// wrongAddress reports an unknown host or an untrusted certificate, and known that the catalog has answered before.
+	wrongAddress, known bool
 }
 
 // NewError returns the error of another kind of catalog, with the status that a REST catalog would answer. The status 0
@@ -35,6 +38,24 @@ type Error struct {
 func NewError(status int, text string) *Error {
 	return &Error{Sent: status != 0, Status: status, text: text}
 }
+
+// Because records the error of the driver, and whether the catalog has answered before.
+func (e *Error) Because(cause error, known bool) *Error {
+	e.wrongAddress, e.known = storage.IsWrongAddress(cause), known
+	return e
+}
+
+// Unreached classifies the failure for model.UnreachedBy. The name of a host that has answered can be missing while its
+// container restarts. An overloaded catalog has been waited for already.
+func (e *Error) Unreached() model.Unreached {
+	if e.Transient() && e.Status != http.StatusNotImplemented && (e.known || !e.wrongAddress) {
+		return model.UnreachedOutage
+	}
+	return ""
+}
+
+// NeverAnswered is for storage.NeverAnswered.
+func (e *Error) NeverAnswered() bool { return !e.known }
 
 func (e *Error) Error() string { return e.text }
 
@@ -97,7 +118,8 @@ func (c *Client) failure(action string, e *Error) error {
 		reason = model.ReasonIO
 	}
 	return model.Failf(reason, "catalog %s: cannot %s: %w", c.config.URI, action,
-		&Error{Sent: e.Sent, Status: e.Status, text: text, exhausted: e.exhausted})
+		&Error{Sent: e.Sent, Status: e.Status, text: text, exhausted: e.exhausted, wrongAddress: e.wrongAddress,
+			known: c.session.Load() != nil})
 }
 
 // withoutSecrets removes the secrets from a text. A server can repeat those that it has received.

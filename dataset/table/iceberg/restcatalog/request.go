@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/version"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 const (
@@ -85,7 +86,8 @@ func (c *Client) sendOnce(ctx context.Context, r request, token *oauth2.Token) (
 	defer meter.Remote(ctx, 0)()
 	answer, err := c.http.Do(prepared)
 	if err != nil {
-		return nil, &Error{Sent: !errors.As(err, new(notAllowed)), text: err.Error()}
+		return nil, &Error{Sent: !errors.As(err, new(notAllowed)), text: err.Error(),
+			wrongAddress: storage.IsWrongAddress(err)}
 	}
 	content, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes+1))
 	err = errors.Join(err, answer.Body.Close())

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 	"golang.org/x/oauth2/google"
+
+	"github.com/sluice-engine/sluice/storage"
 )
 
 const (
@@ -120,7 +122,8 @@ func (a *authenticator) fetchToken(ctx context.Context) *Error {
 		return nil
 	}
 	// Sent makes callers repeat the request. Any other status would be taken for an answer about the table.
-	failed := &Error{Sent: true, text: fmt.Sprintf("no token from %s: %v", a.issuer.name, err)}
+	failed := &Error{Sent: true, text: fmt.Sprintf("no token from %s: %v", a.issuer.name, err),
+		wrongAddress: storage.IsWrongAddress(err)}
 	final := errors.As(err, new(misconfigured))
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.Response != nil {
 		failed.noteOverload(refusal.Response)

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
@@ -53,6 +54,7 @@ type Catalog struct {
 	db     database
 	// warehouse is the directory of new namespaces; "" if none is known.
 	warehouse string
+	answered  atomic.Bool
 }
 
 // Open returns the catalog of a configuration for which IsSQL holds. It does not connect yet.
@@ -83,6 +85,7 @@ func (c *Catalog) use(ctx context.Context, action string, create bool,
 	if err != nil {
 		return c.failure(action, err)
 	}
+	c.answered.Store(true)
 	defer func() { _ = conn.Close() }() // each statement has committed by itself
 	name, err := c.nameIn(ctx, conn)
 	if err == nil {
@@ -122,8 +125,9 @@ func (c *Catalog) failure(action string, err error) error {
 	if !errors.Is(err, errSeveral) {
 		status = c.db.statusOf(err)
 	}
+	text := strings.ReplaceAll(err.Error(), "\n\t", " ") // the driver has a line for each try
 	return model.Failf(model.ReasonUser, "catalog %s: cannot %s: %w", c.config.URI, action,
-		restcatalog.NewError(status, strings.ReplaceAll(err.Error(), "\n\t", " "))) // the driver has a line for each try
+		restcatalog.NewError(status, text).Because(err, c.answered.Load()))
 }
 
 // Connect returns an error if the database cannot be used.
