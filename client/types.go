@@ -1205,7 +1205,7 @@ type JobID = model.JobID
 //		// the jobs of a pool.
 //		Pool string
 //		// MaxThreads and MaxMemory limit the threads and the memory that the job uses at a time, over all executors.
-//		// MaxScratch limits the size of its map outputs, without copies; a job that needs more fails. 0 means no limit.
+//		// MaxScratch limits its scratch space, on all executors together. A larger shuffle runs in passes. 0 means no limit.
 //		MaxThreads int
 //		MaxMemory  Size
 //		MaxScratch Size
@@ -1769,6 +1769,11 @@ const (
 //		FilesGone  int64 // old files replaced by an overwrite
 //		Partitions int64 // different partitions written
 //		EmptyText  int64
+//
+//		// Passes is the number of passes of a shuffle that did not fit into the scratch space, and BytesRead the sum of their
+//		// input. Both are 0 for a job with one pass.
+//		Passes    int
+//		BytesRead int64
 //
 //		ShuffleBytes int64
 //		Fetch        FetchCounters
@@ -2357,6 +2362,7 @@ type Directory = layout.Directory
 //		WriteTasks   Figure
 //		ShuffleBytes Figure
 //		Scratch      Scratch
+//		Passes       *PassPlan // nil if the job fits into its scratch space
 //		FilesOut     Figure
 //		BytesOut     Figure
 //		FileBytes    Figure
@@ -2391,6 +2397,16 @@ type Explanation = layout.Explanation
 //		Note string // why the column is text if another type was likely
 //	}
 type InputColumn = layout.InputColumn
+
+// PassPlan is what a plan states about a job that does not fit into its scratch space.
+//
+//	type PassPlan struct {
+//		Count Figure
+//		// BytesRead is the sum of the input of all passes.
+//		BytesRead Figure
+//		Room      int64
+//	}
+type PassPlan = layout.PassPlan
 
 // Queries describes what a job with programs would do, before it runs.
 //

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -101,12 +102,16 @@ func (e *Executor) reserve(a model.Assignment) (*scratch.Reservation, error) {
 	if s := a.Spec.Split; s != nil {
 		bytes = s.Bytes/scratchDenominator*scratchNumerator + scratchFloor
 	}
+	if p := a.Conf.Pass; p != nil {
+		bytes = int64(p.Share * float64(bytes))
+	}
 	if a.Conf.Grouped && len(a.Conf.SortBy) == 0 { // it writes each row group to its file when that is full
 		bytes = 0
 	}
 	if a.Program != nil {
 		bytes = programBytes(a)
 	}
+	bytes = min(bytes, cmp.Or(a.Quota, bytes))
 	r, err := e.c.Scratch.Reserve(filepath.Join(string(a.Attempt.Task.Job), a.Attempt.String()), bytes)
 	if err != nil && !errors.Is(err, unix.ENOSPC) {
 		return nil, model.Failf(model.ReasonIO, "attempt %s on executor %s: %w", a.Attempt, e.c.ID, err)
@@ -115,6 +120,7 @@ func (e *Executor) reserve(a model.Assignment) (*scratch.Reservation, error) {
 		return nil, model.Failf(model.ReasonDiskFull, "attempt %s on executor %s: %w", a.Attempt, e.c.ID, err).
 			WithCode(model.CodeScratch)
 	}
+	r.SetQuota(a.Quota)
 	return r, nil
 }
 
@@ -158,6 +164,9 @@ func (e *Executor) run(ctx context.Context, a model.Assignment) {
 			out, abandoned = e.runWatched(ctx, filepath.Dir(dir), a, remove)
 			err = withUnreached(out.err, space.Dir())
 		}
+		if err != nil && space.Exceeded() && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonDiskFull {
+			err = overQuota{err}
+		}
 	}
 	if keep := err == nil && out.res.Map != nil; !keep && !abandoned && dir != "" {
 		remove()
@@ -168,6 +177,8 @@ func (e *Executor) run(ctx context.Context, a model.Assignment) {
 		log.Debug("attempt finished")
 	case ctx.Err() != nil:
 		log.Debug("attempt cancelled", "error", err)
+	case errors.As(err, new(overQuota)):
+		log.Debug("attempt reached its quota", "error", err)
 	case model.AsFailure(err, model.ReasonInternal).Reason.Retryable():
 		log.Warn("attempt failed", "error", err)
 	default:
@@ -176,6 +187,11 @@ func (e *Executor) run(ctx context.Context, a model.Assignment) {
 		log.Info("attempt failed", "error", err)
 	}
 }
+
+// overQuota marks the failure of an attempt that has reached its quota.
+type overQuota struct{ error }
+
+func (e overQuota) Unwrap() error { return e.error }
 
 // share returns the memory of an attempt: the amount in its assignment, or else a part of the budget in proportion to
 // its threads.
@@ -239,7 +255,8 @@ func report(id model.AttemptID, res model.AttemptResult, err error, givenBack bo
 		return message.AttemptFailed{Attempt: id,
 			Failure: model.Failure{Reason: model.ReasonExecutorLost, Message: errLeaving.Error()}}
 	case err != nil:
-		return message.AttemptFailed{Attempt: id, Failure: *model.AsFailure(err, model.ReasonInternal)}
+		return message.AttemptFailed{Attempt: id, Failure: *model.AsFailure(err, model.ReasonInternal),
+			OverQuota: errors.As(err, new(overQuota))}
 	case res.Map != nil:
 		return message.MapFinished{Output: *res.Map}
 	case res.Write != nil:

@@ -336,7 +336,7 @@ type JobSpec struct {
 	// the jobs of a pool.
 	Pool string `json:"pool,omitempty"`
 	// MaxThreads and MaxMemory limit the threads and the memory that the job uses at a time, over all executors.
-	// MaxScratch limits the size of its map outputs, without copies; a job that needs more fails. 0 means no limit.
+	// MaxScratch limits its scratch space, on all executors together. A larger shuffle runs in passes. 0 means no limit.
 	MaxThreads int  `json:"max_threads,omitempty"`
 	MaxMemory  Size `json:"max_memory,omitempty"`
 	MaxScratch Size `json:"max_scratch,omitempty"`

@@ -51,6 +51,11 @@ type Receipt struct {
 	Partitions int64 `json:"partitions"`    // different partitions written
 	EmptyText  int64 `json:"empty_text_as_null"`
 
+	// Passes is the number of passes of a shuffle that did not fit into the scratch space, and BytesRead the sum of their
+	// input. Both are 0 for a job with one pass.
+	Passes    int   `json:"passes,omitempty"`
+	BytesRead int64 `json:"bytes_read,omitempty"`
+
 	ShuffleBytes int64         `json:"shuffle_bytes"`
 	Fetch        FetchCounters `json:"fetch"`
 	// FileSizes counts output files by size: FileSizes[i] have 2^i <= bytes < 2^(i+1).

@@ -57,17 +57,22 @@ func (r KeyRange) Encloses(least, most []byte) bool {
 const MaxSlices = 10_000
 
 // FileNameOf returns the pattern for the files of a reduce task. The slices of a numbered partition have the same
-// {task}, so their {file} begins with the number of the slice. The names then sort in the order of the rows.
+// {task}, so their {file} begins with the number of the slice, and before it with that of the pass if this has only a
+// part of a partition. The names then sort in the order of the rows.
 func (c *JobConf) FileNameOf(task int, r *ReduceRange) FileName {
 	p := &c.Partitioning
 	ownPartitions := p.Joins() && p.Rebalance
 	differByTask := c.Spec.FileName.has("{task}") && (!p.Numbered() || ownPartitions)
-	if r.Slices < 2 || differByTask {
+	inPasses := c.Pass.DividesPartition()
+	if (r.Slices < 2 && !inPasses) || differByTask {
 		return c.Spec.FileName
 	}
 	name := string(cmp.Or(c.Spec.FileName, DefaultFileName))
 	if p.Joins() { // the number of the partition is the index of its first task
-		name = strings.Replace(name, "{task}", fmt.Sprintf("%05d", task-r.Slice), 1)
+		name = strings.Replace(name, "{task}", fmt.Sprintf("%05d", c.PartOf(task-r.Slice)), 1)
+	}
+	if inPasses {
+		name = strings.Replace(name, "{file}", fmt.Sprintf("%03d{file}", c.Pass.Number), 1)
 	}
 	return FileName(strings.Replace(name, "{file}", fmt.Sprintf("%04d{file}", r.Slice), 1))
 }

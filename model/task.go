@@ -127,6 +127,8 @@ type JobConf struct {
 	// OrderedMins states that SplitChunk.SortMin is a key in the order of SortOrders, because the user has given that
 	// order. If it comes from a table or from the files of a compaction, SortMin is the key of the least value.
 	OrderedMins bool `json:"ordered_mins,omitempty"`
+	// Pass is set in the assignments of a job whose shuffle does not fit into the scratch space.
+	Pass *Pass `json:"pass,omitempty"`
 
 	Out        string `json:"out"`         // absolute output directory
 	StagingDir string `json:"staging_dir"` // absolute; attempts stage files below it
@@ -372,6 +374,8 @@ type Assignment struct {
 	// WholeMemory is set if the attempt has less memory than usual, because it starts next to others. It is the usual
 	// amount. Limits that change the bytes of the output depend on it, and not on Memory.
 	WholeMemory int64
+	// Quota limits the bytes that the attempt has on scratch; 0 is no limit.
+	Quota int64
 	// Program is that of the task's stage; nil if the rows do not change.
 	Program *Program
 	// Reads are the stages whose shuffles the program reads, in the order of Program.Reads. It is empty if the task reads
@@ -506,6 +510,10 @@ type MapOutput struct {
 	Keys []KeySample `json:"keys,omitempty"`
 	// Corrected is the number of values of the input that Writing.Recomputed has changed.
 	Corrected int64 `json:"corrected,omitempty"`
+	// Elsewhere is the number of InRows that belong to other passes. Sample has the positions of Pass.Samples rows, drawn
+	// evenly from these and from Rows.
+	Elsewhere int64      `json:"elsewhere,omitempty"`
+	Sample    []Position `json:"sample,omitempty"`
 }
 
 // WriteOutput is the report of a finished reduce or direct attempt. The manifest next to the staged files lists them.

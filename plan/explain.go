@@ -92,6 +92,7 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 			return e, err
 		}
 	}
+	p.explainPasses(&e)
 	explainRecords(&e, p.Survey)
 	e.AddNotes(warnOfEqualNames(&p.Job, &e)...)
 	if p.Tasks.Conf.DropsRows || (p.request.OldFile.Input != "" && p.Job.Where != "") {

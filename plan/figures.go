@@ -11,18 +11,19 @@ import (
 )
 
 // leastTriedBytes is the size of an input from which a job encodes a sample to predict its scratch space. A smaller job
-// would notice the time, and hardly fills a disk. A dry run always does it.
+// would notice the time, and does it only if its space is tight. A dry run always does it.
 const leastTriedBytes = 1 << 30
 
 // figures returns those figures of Explain for which nothing must be read. If the job has partition columns, these do
 // not include its partitions and files.
-func figures(ctx context.Context, s *survey.Survey, j layout.Job, memory int64) (*model.PlanFigures, error) {
+func figures(ctx context.Context, s *survey.Survey, j layout.Job, memory int64,
+	tight bool) (*model.PlanFigures, error) {
 	outBytes, err := s.Schema.OutBytes(&s.Job)
 	if err != nil {
 		return nil, err
 	}
 	in := layout.ExplainInput{Spec: *s.Job.Spec(), Job: j, OutBytes: outBytes, Threads: 1}
-	if j.InputBytes >= leastTriedBytes {
+	if j.InputBytes >= leastTriedBytes || tight {
 		if in.ShuffleBytes, err = partitioning.ShuffleBytes(ctx, s.Rows(), &j, memory); err != nil {
 			return nil, err
 		}

@@ -84,6 +84,8 @@ type Site struct {
 	Cluster bool
 	// Machine is the largest process that runs the tasks; zero if it is not known, or must run them one by one.
 	Machine layout.Machine
+	// ReadsOnce states that the rows arrive through a pipe while the job runs.
+	ReadsOnce bool
 }
 
 // Request has what differs between the plans of a Site.
@@ -99,8 +101,10 @@ type Request struct {
 	SlotMemory int64
 	// ClusterThreads is the number of threads of all executors, in a Cluster; 0 if it has none yet.
 	ClusterThreads int
-	// MeanExecutor is that for which Explain estimates the scratch space; the zero value leaves that out.
+	// MeanExecutor is that for which the scratch space is estimated; the zero value leaves that out.
 	MeanExecutor layout.MeanExecutor
+	// ScratchBytes is the free scratch space of all executors; 0 if it is not known.
+	ScratchBytes int64
 	// Search is needed only by jobs that change single rows.
 	Search rowchange.Resources
 	// Compaction is a choice of files that the caller has made and shown already, or nil.
@@ -155,7 +159,10 @@ func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err e
 		r.Execution = model.ExecutionFused
 	}
 	for range maxPlans {
-		p, err = r.prepare(ctx, job)
+		if p, err = r.prepare(ctx, job); errors.Is(err, errNeedsStages) {
+			r.Execution = model.ExecutionStaged // the survey depends on it, too
+			p, err = r.prepare(ctx, job)
+		}
 		// With ErrOtherLayout the catalog has created the table with other field ids than planned.
 		if !errors.Is(err, errOutdated) && !errors.Is(err, describe.ErrOtherDescription) &&
 			!errors.Is(err, table.ErrOtherLayout) {

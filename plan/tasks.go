@@ -43,7 +43,11 @@ func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) 
 			return j, err
 		}
 		j = p.Changes.AddTo(j)
-		j.Figures, err = figures(ctx, s, j, r.SlotMemory)
+		j.Rereads = !r.ReadsOnce && len(j.Splits) > 0 && layout.CanPass(&j.Conf)
+		if err = r.checkSpills(ctx, s, &j, p.keptShare()); err != nil {
+			return j, err
+		}
+		j.Figures, err = figures(ctx, s, j, r.SlotMemory, r.isTight(&j))
 		j.Collected = partitioning.LargestCollected(&j)
 		if r.Compaction != nil {
 			j.Store = r.Compaction.Store

@@ -47,9 +47,11 @@ func (a *admission) add(need int64) {
 	}
 }
 
+// plenty limits sums of scratch space: some file systems report a size close to the largest number.
+const plenty = 1 << 60
+
 // scratchCapacity returns how many bytes of map outputs the executors can hold, or 0 if one does not report its space.
 func (s *Scheduler) scratchCapacity() (bytes int64) {
-	const plenty = 1 << 60 // some file systems report a size close to the largest number
 	for _, x := range s.executors {
 		if !x.up || x.leaving {
 			continue

@@ -37,6 +37,9 @@ func (e ExecutorScratch) apply(s *Scheduler, _ time.Time) error {
 		if e.Size > 0 {
 			x.capacity = min(x.capacity, e.Size)
 		}
+		if len(x.running) == 0 {
+			x.idleCapacity = x.capacity
+		}
 		x.scratch, x.lowScratch = e.Free, e.Low
 	}
 	return nil
@@ -62,7 +65,8 @@ func (e JobStarted) apply(s *Scheduler, _ time.Time) error {
 		}
 	}
 	j := &job{id: e.Job, seq: s.nextSeq, shapes: slices.Clone(e.Shapes), pool: e.Pool, limits: e.Limits,
-		replicas: max(1, e.Replicas), demand: e.Demand, estimate: e.Scratch, collected: e.Collected}
+		replicas: max(1, e.Replicas), demand: e.Demand, estimate: e.Scratch, collected: e.Collected,
+		later: e.Later}
 	s.nextSeq++
 	if j.replicas > 1 {
 		s.replicated++
@@ -184,11 +188,12 @@ func (e AttemptStarted) apply(s *Scheduler, now time.Time) error {
 		st.spares++
 	}
 	x := s.name(e.On)
-	t.attempts = append(t.attempts, attempt{on: x, started: now, threads: e.Threads, memory: e.Memory})
+	t.attempts = append(t.attempts, attempt{on: x, started: now, threads: e.Threads, memory: e.Memory, quota: e.Quota})
 	t.waits, t.blocked = time.Time{}, time.Time{}
 	t.deaths.Tried = t.deaths.OnTrial
 	st.unqueue(e.Attempt.Task.Index)
 	st.running++
+	st.quotas += e.Quota
 	st.job.gaveWay, st.job.shortage.waits = false, false
 	st.lookSoon(now)
 	x.running = append(x.running, ref{st, e.Attempt.Task.Index, e.Attempt.Number})
@@ -226,6 +231,7 @@ func (s *Scheduler) end(r ref, to AttemptState) {
 	a.state = to
 	st, t := r.st, &r.st.tasks[r.task]
 	st.running--
+	st.quotas -= a.quota
 	if t.isRunning() {
 		st.spares--
 	}
@@ -243,6 +249,10 @@ func (e AttemptFailed) apply(s *Scheduler, now time.Time) error {
 		return fmt.Errorf("attempt %s failed: it does not run", e.Attempt)
 	}
 	r := ref{st, e.Attempt.Task.Index, e.Attempt.Number}
+	if e.OverQuota {
+		s.exceededQuota(now, r)
+		return nil
+	}
 	if e.Failure.Reason == model.ReasonExecutorLost {
 		// The assignment or the report was lost with a stream, or the executor leaves and returned the attempt. This is not
 		// a failure of the task.

@@ -139,7 +139,7 @@ const (
 
 // choose selects an executor for a pending task.
 func (s *Scheduler) choose(now time.Time, r *room, t *turn, st *stage, i int) (place, outcome) {
-	if t.atLimit() {
+	if t.atLimit() || s.lacksQuota(t, st, &st.tasks[i]) {
 		return place{}, atLimit
 	}
 	p := r.pick(t, st, &st.tasks[i], nil, "")

@@ -56,6 +56,8 @@ func (p Programs) Covers(need Programs) bool {
 type Limits struct {
 	Threads int   `json:"threads,omitempty"`
 	Memory  int64 `json:"memory,omitempty"` // bytes
+	// Scratch includes the map outputs, and no attempt exceeds it; see quota.go.
+	Scratch int64 `json:"scratch,omitempty"`
 }
 
 // JobStarted adds a job. Durable. It is also a part of a snapshot.
@@ -73,6 +75,8 @@ type JobStarted struct {
 	Scratch int64 `json:"scratch,omitempty"`
 	// Collected estimates the largest element of StageStarted.Collected.
 	Collected int64 `json:"collected,omitempty"`
+	// Later estimates the map outputs of the passes after the current one, if more executors would save passes.
+	Later int64 `json:"later,omitempty"`
 }
 
 // StageStarted adds the tasks of a stage. Weights are their sizes in bytes; larger tasks start first. Durable.
@@ -134,6 +138,7 @@ type AttemptStarted struct {
 	On      model.Incarnation
 	Threads int
 	Memory  int64 // bytes that it may use; 0: the executor decides
+	Quota   int64 // a result of Scheduler.Quota
 }
 
 // AttemptFailed reports that a running attempt ended without a result. Durable.
@@ -142,6 +147,8 @@ type AttemptFailed struct {
 	Failure model.Failure
 	// Unreached is set if the attempt has not reached an input or its output.
 	Unreached *Unreached
+	// OverQuota states that it has reached its quota.
+	OverQuota bool
 }
 
 // Committed makes an attempt the result of its task. On is the holder and must not be lost; Bytes is the size of a map

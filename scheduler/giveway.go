@@ -57,6 +57,11 @@ type shortage struct {
 	final  bool        // no other job had space to release
 	spills bool        // a task that writes no map output has found scratch full
 	waits  bool        // a task waits for the space of collected rows, and no attempt has started since
+
+	failures int       // of attempts that have found scratch full
+	first    time.Time // of the first one
+	collects bool      // one of them has read map outputs
+	atLimit  bool      // an attempt has exceeded all that the limit of the job has left
 }
 
 func (s *Scheduler) noteFull(now time.Time, st *stage, x *executor, f *model.Failure) {
@@ -71,6 +76,10 @@ func (s *Scheduler) noteFull(now time.Time, st *stage, x *executor, f *model.Fai
 		h.last = now
 		return
 	}
+	if h.failures++; h.failures == 1 {
+		h.first = now
+	}
+	h.collects = h.collects || !st.usesSlot()
 	h.fullOn = lists.AppendNew(h.fullOn, x)
 	if now.Sub(h.last) >= time.Second {
 		h.rounds++
@@ -82,6 +91,7 @@ func (s *Scheduler) noteReleased(now time.Time) {
 	s.released = now
 	for _, j := range s.jobs {
 		j.shortage.fullOn, j.shortage.rounds = nil, 0
+		j.shortage.failures = 0
 	}
 }
 

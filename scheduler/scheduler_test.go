@@ -81,8 +81,9 @@ func (h *harness) step(e Event) string {
 	for _, a := range actions {
 		switch a := a.(type) {
 		case Launch:
-			h.facts = append(h.facts, fact{h.now, AttemptStarted(a)})
-			if err := h.s.Apply(h.now, AttemptStarted(a)); err != nil {
+			started := AttemptStarted{Attempt: a.Attempt, On: a.On, Threads: a.Threads, Memory: a.Memory}
+			h.facts = append(h.facts, fact{h.now, started})
+			if err := h.s.Apply(h.now, started); err != nil {
 				h.t.Fatalf("%v", err)
 			}
 			launched = true

@@ -59,6 +59,7 @@ type TaskSnapshot struct {
 	Failures  int                `json:"f,omitempty"`
 	Delays    int                `json:"d,omitempty"`
 	Memory    int                `json:"m,omitempty"`
+	Exceeded  int64              `json:"exceeded,omitempty"`
 	NotBefore time.Time          `json:"t,omitzero"`
 	Avoid     []model.ExecutorID `json:"x,omitempty"`
 	Hosts     []string           `json:"p,omitempty"`
@@ -72,6 +73,7 @@ type AttemptSnapshot struct {
 	Started time.Time    `json:"t"`
 	Memory  int64        `json:"m,omitempty"`
 	Threads int          `json:"n"`
+	Quota   int64        `json:"q,omitempty"`
 	State   AttemptState `json:"s,omitempty"`
 }
 
@@ -103,7 +105,7 @@ func (s *Scheduler) Snapshot() Snapshot {
 	}
 	for _, j := range s.jobs {
 		started := JobStarted{Job: j.id, Shapes: j.shapes, Pool: j.pool, Limits: j.limits, Replicas: j.replicas,
-			Demand: j.demand, Scratch: j.estimate, Collected: j.collected}
+			Demand: j.demand, Scratch: j.estimate, Collected: j.collected, Later: j.later}
 		js := JobSnapshot{JobStarted: started, Doomed: j.doomed, Parked: j.parked, Doubts: j.doubts.clone()}
 		for _, st := range j.stages {
 			js.Stages = append(js.Stages, st.snapshot(of))
@@ -122,7 +124,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 	for i := range st.tasks {
 		t := &st.tasks[i]
 		ts := TaskSnapshot{Weight: t.weight, Result: t.committed + 1, Last: t.last + 1, Bytes: t.bytes, Failures: t.failures,
-			Delays: t.delays, Collected: t.collected,
+			Delays: t.delays, Collected: t.collected, Exceeded: t.exceeded,
 			Memory: t.memory, NotBefore: t.notBefore, Avoid: slices.Clone(t.avoid), Hosts: t.hosts}
 		ts.Witnesses = slices.Clone(t.witnesses)
 		ts.Deaths = t.deaths.clone()
@@ -131,7 +133,8 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 		}
 		for _, a := range t.attempts {
 			ts.Attempts = append(ts.Attempts,
-				AttemptSnapshot{On: of(a.on), Started: a.started, Memory: a.memory, Threads: a.threads, State: a.state})
+				AttemptSnapshot{On: of(a.on), Started: a.started, Memory: a.memory, Threads: a.threads, State: a.state,
+					Quota: a.quota})
 		}
 		out.Tasks[i] = ts
 	}
@@ -218,6 +221,7 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 	t.failures = ts.Failures
 	t.delays = ts.Delays
 	t.memory = ts.Memory
+	t.exceeded = ts.Exceeded
 	t.last = ts.Last - 1
 	t.notBefore = ts.NotBefore
 	t.avoid = slices.Clone(ts.Avoid)
@@ -246,11 +250,12 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 				st.spares++
 			}
 			st.running++
+			st.quotas += a.Quota
 			x.running = append(x.running, ref{st, i, n})
 			st.takeResources(x, t, a.Threads, a.Memory, +1)
 		}
 		t.attempts = append(t.attempts,
-			attempt{on: x, started: a.Started, memory: a.Memory, threads: a.Threads, state: a.State})
+			attempt{on: x, started: a.Started, memory: a.Memory, threads: a.Threads, state: a.State, quota: a.Quota})
 	}
 	if t.committed < 0 {
 		if !t.isRunning() {

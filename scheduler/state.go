@@ -84,8 +84,10 @@ type executor struct {
 	maps        int   // running attempts that use a slot
 	collecting  collection
 
-	capacity   int64 // bytes of map outputs that it can hold, including those that it has
-	copiesSent int   // complete copies that it has served
+	capacity int64 // bytes of map outputs that it can hold, including those that it has
+	// idleCapacity is the capacity when it last ran nothing. The files of running attempts make that figure vague.
+	idleCapacity int64
+	copiesSent   int // complete copies that it has served
 }
 
 // ref names an attempt in memory.
@@ -115,11 +117,13 @@ type job struct {
 
 	estimate  int64 // of its map outputs, in bytes
 	collected int64 // see JobStarted
+	later     int64 // see JobStarted
 	// Volatile; see admit.go and giveway.go.
 	deferred  bool  // it may not write to scratch in this round
 	gaveWay   bool  // it has started no attempt since it gave way
 	gaveWayAt int64 // the expected size of its map outputs at that time
 	shortage  shortage
+	passBegan time.Time // see passes.go
 
 	// Resources in use by its running attempts.
 	threads    int
@@ -153,6 +157,8 @@ type stage struct {
 	// Sums over the results of a map stage: the weights of their tasks, and their bytes.
 	read, written int64
 
+	quotas int64 // of the running attempts
+
 	running int // attempts
 	failed  int // attempts that failed, whatever the reason
 	lost    int // outputs that were lost
@@ -180,6 +186,7 @@ type task struct {
 	failures  int         // counted ones
 	delays    int         // failures of any kind after which it had to pause
 	memory    int         // how often an attempt ran out of memory
+	exceeded  int64       // the largest quota that was too small
 	deaths    TaskDeaths
 	notBefore time.Time
 	avoid     []model.ExecutorID // executors on which it failed, the last one last
@@ -217,6 +224,7 @@ type attempt struct {
 	started time.Time
 	delayed time.Time // when it last waited for its turn; volatile; see AttemptsDelayed
 	memory  int64
+	quota   int64
 	threads int
 	state   AttemptState
 	hung    bool // see hangs.go; volatile

@@ -141,7 +141,8 @@ func (st *stage) usableExecutors(o offer) float64 {
 	return float64(attempts) / float64(o.slots)
 }
 
-// holdings are the map outputs that jobs need, and those that their started stages will still write.
+// holdings are the map outputs that jobs need, and those that their started stages and later passes will
+// still write.
 type holdings struct {
 	bytes    int64 // with replicas
 	outputs  int   // with replicas
@@ -173,6 +174,7 @@ func (h *holdings) add(st *stage, keepHolders bool) {
 	replicas := st.job.replicas
 	h.replicas = max(h.replicas, replicas)
 	h.outputs += replicas * len(st.tasks)
+	h.bytes += int64(replicas) * st.job.later
 	for i := range st.tasks {
 		t := &st.tasks[i]
 		bytes := t.bytes

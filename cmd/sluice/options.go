@@ -267,7 +267,7 @@ func (j *jobFlags) bindLimits(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "max_threads", "let the job use at most `N` threads of the cluster")
 	j.option(c, sectionAdvanced, "max_memory", "let the job use at most `SIZE` of the cluster's memory")
 	j.option(c, sectionAdvanced, "max_scratch",
-		"fail the job if its shuffle data needs more than `SIZE` of disk space")
+		"let the job use at most `SIZE` of scratch space; a larger shuffle reads its input in several passes")
 	j.option(c, sectionAdvanced, "replicas",
 		"keep `N` copies of the shuffle data on a cluster: 1 (default), or 2 to avoid recomputing it when an executor is lost")
 }

@@ -141,7 +141,7 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 	}
 	need := layout.ScratchNeed{Outputs: e.ShuffleBytes, MapTasks: e.Splits.Value, Replicas: j.Replicas,
 		ReduceTask: e.Scratch.ReduceTask}
-	if text := need.Warning(d.Executors); text != "" {
+	if text := need.Warning(d.Executors); text != "" && e.Passes == nil {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: text})
 	}
 	e.WarnOfState(coordinators)

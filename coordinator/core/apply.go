@@ -156,12 +156,13 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.KeyMarker = p.KeyMarker
 	j.Description = p.Description
 	j.Published.Store, j.requests.ofWork = p.Store, model.StoreUse{}
+	j.Passes = newPasses(p)
 	j.shapes = j.plannedShapes()
 	j.State, j.Running = model.JobRunning, now
 	return c.sched.Apply(now, scheduler.JobStarted{
 		Job: j.ID, Shapes: j.shapes, Pool: j.Spec.Pool, Replicas: j.Spec.Replicas, Demand: p.Demand, Scratch: p.Scratch,
 		Collected: p.Collected,
-		Limits:    scheduler.Limits{Threads: j.Spec.MaxThreads, Memory: int64(j.Spec.MaxMemory)},
+		Limits:    scheduler.Limits{Threads: j.Spec.MaxThreads, Memory: int64(j.Spec.MaxMemory), Scratch: p.Quotas},
 	})
 }
 
@@ -206,7 +207,11 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 	} else {
 		splits := j.splitTasks(s.Stage.Stage)
 		for i := range splits {
-			started.Weights = append(started.Weights, splits[i].Bytes)
+			weight := splits[i].Bytes
+			if p := j.passOf(s.Stage.Stage); p != nil { // the scheduler expects a task to write about its weight
+				weight = int64(p.Share*float64(weight)) + 1
+			}
+			started.Weights = append(started.Weights, weight)
 			if len(j.Planned) > 0 {
 				st.Expected += splits[i].Rows
 			}
@@ -249,7 +254,9 @@ func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
 func (f *AttemptFailure) apply(c *Core, j *job, now time.Time) error {
 	j.requests.unrecorded.Add(j.progress[f.Attempt].Store)
 	delete(j.progress, f.Attempt)
-	j.noteFailure(now, &f.Failure)
+	if !f.OverQuota {
+		j.noteFailure(now, &f.Failure)
+	}
 	if a, runs := c.sched.Timed(f.Attempt); runs {
 		j.failedTask = new(taskStatus(a, now))
 	}
@@ -404,7 +411,7 @@ func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
 // job stays running, and advance fails it.
 func (c *Core) publishWhenDone(j *job, now time.Time) error {
 	n := len(j.Stages)
-	if n < len(j.shapes) || !j.Stages[n-1].Fixed {
+	if n < len(j.shapes) || !j.Stages[n-1].Fixed || j.hasLaterPass() {
 		return nil
 	}
 	for i, st := range j.Stages {
@@ -429,16 +436,24 @@ func (c *Core) publishWhenDone(j *job, now time.Time) error {
 func (c *Core) countTasks(j *job) {
 	j.Retries = 0
 	for n, st := range j.Stages {
-		st.Counts = c.sched.Counts(j.stageID(n))
-		if st.Fixed && st.Counts.Tasks > 0 {
-			st.Counts.Running = 0
-			j.Retries += c.sched.Retries(j.stageID(n))
-			st.Profile.Seconds = c.sched.TaskSeconds(j.stageID(n))
-			j.notePartitions(n)
+		if !j.isPast(n) {
+			c.countStage(j, n)
 		}
+		j.Retries += st.Retries
 	}
 	j.requests.unrecorded.Add(j.requestsOfAttempts())
 	j.progress = nil
+}
+
+// countStage stores the scheduler's counts of a stage whose tasks have ended.
+func (c *Core) countStage(j *job, n int) {
+	st := j.Stages[n]
+	st.Counts, st.Retries = c.sched.Counts(j.stageID(n)), c.sched.Retries(j.stageID(n))
+	if st.Fixed && st.Counts.Tasks > 0 {
+		st.Counts.Running = 0
+		st.Profile.Seconds = c.sched.TaskSeconds(j.stageID(n))
+		j.notePartitions(n)
+	}
 }
 
 func (l *OutputsLost) apply(c *Core, j *job, now time.Time) error {
@@ -619,7 +634,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.List, j.Landing = nil, nil
 	j.Description = nil
 	j.Options, j.Staging, j.Result = nil, nil, nil
-	j.Stages = nil
+	j.Stages, j.Passes = nil, nil
 	j.fetches = fetches{}
 	j.Parts = planParts{}
 	j.Plan, j.Warnings = PlanRecord{}, nil

@@ -125,6 +125,8 @@ type PlanJob struct {
 	Machine layout.Machine
 	// Threads is the number of threads of all executors that take tasks.
 	Threads int
+	// Staged states that a fused task has found too little scratch space.
+	Staged bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

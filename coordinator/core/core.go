@@ -193,7 +193,7 @@ func (c *Core) collectActions() []Action {
 	c.watchHangs()
 	for {
 		proposals := c.sched.Decide(c.now)
-		if len(proposals) == 0 && !c.stopBlockingReader() {
+		if len(proposals) == 0 && !c.stopBlockingReader() && !c.watchOverflows() {
 			break
 		}
 		for _, p := range proposals {

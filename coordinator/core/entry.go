@@ -46,6 +46,7 @@ type Entry struct {
 	JobsForgotten  *JobsForgotten  `json:"jobs_forgotten,omitempty"`
 	JobReopened    *JobReopened    `json:"job_reopened,omitempty"`
 	JobCleaned     *JobCleaned     `json:"job_cleaned,omitempty"`
+	PassStarted    *PassStarted    `json:"pass_started,omitempty"`
 
 	ExecutorRegistered *ExecutorRegistered `json:"executor_registered,omitempty"`
 
@@ -159,6 +160,11 @@ type JobPlanned struct {
 	Scratch int64 `json:"scratch,omitempty"`
 	// Collected is that of layout.Job.
 	Collected int64 `json:"collected,omitempty"`
+	// Rereads is that of layout.Job. ScratchKind states how reliable Scratch is, in such a job.
+	Rereads     bool        `json:"rereads,omitempty"`
+	ScratchKind layout.Kind `json:"scratch_kind,omitempty"`
+	// Quotas is the scratch space that the attempts divide among them; 0 if they have no quotas.
+	Quotas int64 `json:"quotas,omitempty"`
 
 	Figures *model.PlanFigures    `json:"figures,omitempty"`
 	List    *layout.ListChange    `json:"list,omitempty"`
@@ -203,6 +209,7 @@ type AttemptStarted struct {
 	On      model.Incarnation `json:"on"`
 	Threads int               `json:"threads"`
 	Memory  int64             `json:"memory,omitempty"` // bytes; 0: left to the executor
+	Quota   int64             `json:"quota,omitempty"`  // see model.Assignment
 }
 
 // AttemptFailure records that a running attempt ended without a result.
@@ -211,6 +218,7 @@ type AttemptFailure struct {
 	Failure model.Failure   `json:"failure"`
 	// Unreached is set if the attempt has not reached an input or its output; see unreached.go.
 	Unreached *scheduler.Unreached `json:"unreached,omitempty"`
+	OverQuota bool                 `json:"over_quota,omitempty"` // see message.AttemptFailed
 }
 
 // SizesPart contains some of a map output's bucket and hot value sizes. Seq has the same meaning as in PlanPart. Packed

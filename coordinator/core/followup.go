@@ -39,7 +39,7 @@ func (c *Core) followUpSpec(j *job) (model.JobSpec, bool) {
 	if j.followUp != nil || j.Receipt != nil { // a job with a receipt had ended, and was reopened to undo its publish
 		return model.JobSpec{}, false
 	}
-	if j.stoppedForNewPlan() { // it uses up none of the tries that the job has for conflicts with other writers
+	if j.stoppedForNewPlan() || j.stoppedForPasses() { // it uses up none of the tries for conflicts with other writers
 		return j.Spec, true
 	}
 	end := model.JobStatus{State: j.Stopping.State, Failure: j.Stopping.Failure}

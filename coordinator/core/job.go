@@ -48,6 +48,7 @@ type job struct {
 	Filters  []string                 `json:"filters,omitempty"`      // those of JobPlanned
 	Pattern  model.FileName           `json:"file_name,omitempty"`    // that of JobPlanned
 	Stages   []*stage                 `json:"stages,omitempty"`
+	Passes   *passes                  `json:"passes,omitempty"`   // nil if the job cannot have several; see passes.go
 	SizePart sizeParts                `json:"size_part,omitzero"` // of a map output that is not complete
 
 	Replacement *layout.Replacement      `json:"replacement,omitempty"` // see JobPlanned
@@ -138,8 +139,11 @@ type stage struct {
 	Scratch int64 `json:"scratch,omitempty"`
 	// Expected is the number of rows in the splits of a stage, in a job with programs.
 	Expected int64            `json:"expected,omitempty"`
-	Counts   scheduler.Counts `json:"counts,omitzero"` // set when the tasks have ended
-	Profile  stageProfile     `json:"profile,omitzero"`
+	Counts   scheduler.Counts `json:"counts,omitzero"`   // set when the tasks have ended
+	Retries  int              `json:"retries,omitempty"` // set with Counts
+	// Ended takes the place of Tasks when a pass has ended, unless they have files for the output. It has their sums.
+	Ended   *model.MapOutput `json:"ended,omitempty"`
+	Profile stageProfile     `json:"profile,omitzero"`
 
 	// The locations of its outputs for readers; see sources.go.
 	sourcesChanged bool
@@ -312,6 +316,10 @@ func (e Planned) handle(c *Core) {
 	conf.InputSchema = nil
 	warnings = append(warnings, c.scratchWarnings(j, &e.Plan)...)
 	notes := model.ShortNotes(slices.Concat(warnings, e.Plan.Notes))
+	var scratchKind layout.Kind
+	if e.Plan.Rereads {
+		scratchKind = e.Plan.ScratchBytes().Kind
+	}
 	c.append(Entry{JobPlanned: &JobPlanned{
 		Job: j.ID, Planner: Version, Conf: conf, Stages: e.Plan.Stages,
 		InputFiles: e.Plan.InputFiles, InputRows: e.Plan.InputRows, InputBytes: e.Plan.InputBytes,
@@ -329,6 +337,9 @@ func (e Planned) handle(c *Core) {
 		Landing: e.Plan.Landing,
 
 		Collected:   e.Plan.Collected.Value,
+		Rereads:     e.Plan.Rereads,
+		ScratchKind: scratchKind,
+		Quotas:      c.quotas(j, &e.Plan),
 		KeyMarker:   e.Plan.KeyMarker,
 		Replacement: withoutFiles(e.Plan.Replacement),
 		Change:      prepared.change,
@@ -433,6 +444,10 @@ func (c *Core) advance(j *job) {
 		return
 	}
 	n := j.fixedStages()
+	if f := c.advancePasses(j, n); f != nil {
+		c.stop(j, model.JobFailed, f)
+		return
+	}
 	if n == len(j.shapes) {
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonVerification,
 			"rows do not add up, nothing was published: %s", j.rowsMismatch()))
@@ -448,7 +463,8 @@ func (c *Core) advance(j *job) {
 			layout.SetCollected(ranges, in.Buckets, new(j.confOf(needs[0])))
 		}
 		p, conf := j.partitioningOf(needs[0]), j.confOf(n)
-		if len(ranges) == 0 && (conf.KeepsSchema(&p) || j.runsProgram(n)) { // one task writes a file without rows
+		isAlone := j.Passes == nil || (j.Passes.current().Number == 0 && !j.hasLaterPass())
+		if len(ranges) == 0 && isAlone && (conf.KeepsSchema(&p) || j.runsProgram(n)) { // it writes a file without rows
 			ranges = []model.ReduceRange{{Hi: uint32(p.NumBuckets())}}
 		}
 		started.Tasks = len(ranges)
@@ -495,6 +511,7 @@ func (c *Core) reduceInput(j *job, n int) layout.ReduceInput {
 	}
 	in := layout.ReduceInputOf(&conf, &sizes, c.sched.Threads())
 	in.Slices = in.Slices && len(needs) == 1 && !j.sharesValues(needs)
+	in.Even = j.hasLaterPass()
 	in.Keys = j.Stages[needs[0]].keySamples()
 	return in
 }

@@ -87,7 +87,7 @@ func (c *Core) beginPlan(j *job) {
 		spec.Key = ""
 	}
 	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, Submitted: c.firstOfChain(j).Submitted,
-		Result: j.Result, Threads: c.sched.Threads()})
+		Result: j.Result, Threads: c.sched.Threads(), Staged: c.needsStages(j)})
 }
 
 // stopPlan ends the planning of a job that is stopped.

@@ -175,7 +175,7 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 		args.Conf.UUID = j.UUID
 		args.Conf.Out = j.Spec.Out
 	}
-	args.Manifests, args.Repeated = j.manifests(), j.Retries > 0
+	args.Manifests, args.Repeated = j.manifests(), j.Retries > 0 || j.hasOverflowed()
 	args.MayHaveRecord = j.Pub.Begun && j.Pub.Stopping && j.Pub.Reached == ""
 	j.expectResult(&args)
 	args.List = j.List
@@ -223,9 +223,13 @@ func (e PublishFailed) handle(c *Core) {
 	}
 	f := e.Failure
 	f.Message = truncate(f.Message, maxFailureText)
+	lost := f.Reason == model.ReasonFilesLost
+	if lost && j.inPasses() { // all passes would have to run again, which is what a new plan does
+		lost, f.Stale = false, true
+	}
 	j.pubFailure = &f
 	next, err := j.Pub.Step(c.now, commit.Failed{
-		Step: e.Step, Retryable: f.Reason.Retryable(), Lost: f.Reason == model.ReasonFilesLost,
+		Step: e.Step, Retryable: f.Reason.Retryable(), Lost: lost,
 		Pending: f.Reason == model.ReasonPending,
 		Unknown: f.Reason == model.ReasonUnknownOutcome,
 		Refused: f.Reason == model.ReasonUser || f.Reason == model.ReasonInternal,

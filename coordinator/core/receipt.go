@@ -30,32 +30,50 @@ type inputSums struct {
 // as its input, so out, hash and emptyText are about this result.
 func (j *job) sumsOf(n int) inputSums {
 	st := j.Stages[n]
-	var s inputSums
+	s := st.sums(st.Kind == model.TaskDirect || j.runsProgram(n))
+	if in, ok := j.inputOf(n); ok {
+		s.rows, s.bytes = in.Rows, in.Bytes
+		s.filtered, s.deleted = in.Filtered, in.Deleted
+		s.bad, s.badRecords = in.BadFiles, in.BadRecords
+		s.corrected = in.Corrected
+	}
+	return s
+}
+
+// sums adds up the map outputs of a stage, and with writers the reports of its tasks that write files.
+func (st *stage) sums(writers bool) (s inputSums) {
+	if st.Ended != nil {
+		s.add(st.Ended)
+	}
 	for i := range st.Tasks {
 		var o model.MapOutput
 		if t := &st.Tasks[i]; t.lastReport() != nil {
 			o = t.lastReport().Output
-		} else if w := t.Write; w != nil && (st.Kind == model.TaskDirect || j.runsProgram(n)) {
+		} else if w := t.Write; w != nil && writers {
 			o = model.MapOutput{InRows: w.InRows, InBytes: w.InBytes, WholeRows: w.WholeRows, Rows: w.Rows,
 				EmptyText: w.EmptyText, Spills: w.Spills, Filtered: w.Filtered, BadFiles: w.BadFiles,
 				BadRecords: w.BadRecords, Hash: w.Hash, Deleted: w.Deleted, Corrected: w.Corrected}
 		}
-		s.rows += o.InRows
-		s.whole = max(s.whole, o.WholeRows)
-		s.bytes += o.InBytes
-		s.out += o.Rows
-		s.shuffleBytes += o.Bytes
-		s.emptyText += o.EmptyText
-		s.spills += o.Spills
-		s.filtered += o.Filtered
-		s.deleted += o.Deleted
-		s.corrected += o.Corrected
-		s.bad = append(s.bad, o.BadFiles...)
-		s.badRecords.Add(o.BadRecords)
-		s.hash.Add(o.Hash)
-		s.store.Add(o.Store)
+		s.add(&o)
 	}
 	return s
+}
+
+func (s *inputSums) add(o *model.MapOutput) {
+	s.rows += o.InRows
+	s.whole = max(s.whole, o.WholeRows)
+	s.bytes += o.InBytes
+	s.out += o.Rows
+	s.shuffleBytes += o.Bytes
+	s.emptyText += o.EmptyText
+	s.spills += o.Spills
+	s.filtered += o.Filtered
+	s.deleted += o.Deleted
+	s.corrected += o.Corrected
+	s.bad = append(s.bad, o.BadFiles...)
+	s.badRecords.Add(o.BadRecords)
+	s.hash.Add(o.Hash)
+	s.store.Add(o.Store)
 }
 
 // written returns sums over the tasks that write files.
@@ -84,6 +102,9 @@ func (j *job) rowsMismatch() string {
 	s := fmt.Sprintf("%d rows in the input's footers, %d read, %d written", j.rowsOfInput(), read, written)
 	if filtered > 0 || bad > 0 {
 		s += fmt.Sprintf(", filtered %d, in bad files %d", filtered, bad)
+	}
+	if j.inPasses() {
+		s += "; the job has run in passes, so a file may have changed in between, or its footer states wrong bounds"
 	}
 	return s
 }
@@ -130,6 +151,7 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 		r.Verified = model.VerifyContent
 	}
 	j.countStages(r)
+	j.countPasses(r)
 	r.SetNotes(j.finalNotes(r))
 	j.addLanding(r)
 	j.addTable(r)

@@ -39,8 +39,12 @@ func (r *mapResult) markReleased(id model.ExecutorID) {
 }
 
 // isGarbage reports whether the map output of an attempt on an executor has no readers and is never accepted: it was
-// released, and the message may have been lost, or the attempt has finished after it was stopped.
+// released, and the message may have been lost, or the attempt has finished after it was stopped, or its pass
+// has ended.
 func (c *Core) isGarbage(j *job, x *executor, id model.AttemptID) bool {
+	if j.isPast(id.Task.Stage) {
+		return true
+	}
 	a, ok := c.sched.Attempt(id)
 	if !ok || j.shapes[id.Task.Stage].Kind != model.TaskMap {
 		return false

@@ -17,15 +17,21 @@ func (c *Core) launch(p scheduler.Launch) {
 	task := p.Attempt.Task
 	j := c.jobs[task.Job]
 	whole := c.wholeMemory(j, p)
-	c.append(Entry{AttemptStarted: &AttemptStarted{Attempt: p.Attempt, On: p.On, Threads: p.Threads, Memory: p.Memory}})
+	quota := c.sched.Quota(task)
+	c.append(Entry{AttemptStarted: &AttemptStarted{Attempt: p.Attempt, On: p.On, Threads: p.Threads, Memory: p.Memory,
+		Quota: quota}})
 	a := model.Assignment{
 		Attempt: p.Attempt,
 		Spec:    model.TaskSpec{Task: task, Kind: j.shapes[task.Stage].Kind},
 		Conf:    j.confOf(task.Stage),
 		Threads: p.Threads,
 		Memory:  p.Memory,
+		Quota:   quota,
 	}
 	a.WholeMemory = whole
+	if p := j.passOf(task.Stage); p != nil {
+		a.Conf.Pass = new(p.Pass)
+	}
 	if len(j.Planned) > 0 {
 		a.Program = j.Planned[task.Stage].Program
 	}
@@ -108,16 +114,6 @@ func (c *Core) mapFinished(e message.MapFinished) {
 	c.checkScratch(j)
 }
 
-// checkScratch fails a job whose map outputs exceed its limit.
-func (c *Core) checkScratch(j *job) {
-	limit, sum := int64(j.Spec.MaxScratch), j.scratchBytes()
-	if limit > 0 && sum > limit && j.live() {
-		c.stop(j, model.JobFailed, model.Failf(model.ReasonUser,
-			"its map outputs take %s of scratch so far, its limit is %s: raise --max-scratch, or read less input at a time",
-			model.Size(sum), model.Size(limit)))
-	}
-}
-
 // writeFinished commits the first report of a task whose files are staged. Unlike a map output, it is accepted only
 // from the incarnation to which the attempt was assigned: the staged files of a lost incarnation may have been removed.
 func (c *Core) writeFinished(e message.WriteFinished) {
@@ -178,7 +174,7 @@ func checkMapOutput(j *job, o *model.MapOutput) error {
 		}
 		rows += b.Rows
 	}
-	if rows != o.Rows || o.InRows < 0 || o.Bytes < 0 {
+	if rows != o.Rows || o.InRows < 0 || o.Bytes < 0 || o.Elsewhere < 0 {
 		return fmt.Errorf("%d rows in buckets, %d in all", rows, o.Rows)
 	}
 	if slices.ContainsFunc(o.Keys, func(s model.KeySample) bool { return s.Bytes <= 0 }) {
@@ -212,7 +208,7 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 		fetch.Cause = truncate(fetch.Cause, maxFailureText)
 		f.Fetch = &fetch
 	}
-	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: e.Attempt, Failure: f}})
+	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: e.Attempt, Failure: f, OverQuota: e.OverQuota}})
 	if f.Reason == model.ReasonFetchFailed && f.Fetch != nil {
 		c.fetchFailed(x, e.Attempt, f.Fetch)
 	}

@@ -184,6 +184,9 @@ func (j *job) expectRewrite(args *commit.StepArgs) {
 
 // maskedRows returns the number of rows that masks have left out of the splits of a stage's finished tasks.
 func (j *job) maskedRows(n int) (rows int64) {
+	if in, ok := j.inputOf(n); ok {
+		return in.Masked
+	}
 	if j.Change == nil || len(j.shapes[n].Needs) > 0 {
 		return 0
 	}

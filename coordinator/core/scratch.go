@@ -59,6 +59,9 @@ func (c *Core) failIfNoDiskFits(j *job) {
 	if end := j.fullDisks.since.Add(c.cfg.NoExecutorGrace); c.now.Before(end) || c.runsSince(j, end) {
 		return
 	}
+	if j.fullDisks.scratch && c.takeFewerRows(j) {
+		return
+	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: %s; the last failure: %s%s", c.adviceOnSpace(j), j.lastFailed, c.fullDiskNote()))
 }
@@ -68,6 +71,9 @@ func (c *Core) adviceOnSpace(j *job) string {
 	more := "give the executors more (--temp-dir, --temp-limit)"
 	if c.cfg.OneProcess {
 		more = "give --temp-dir a larger disk"
+	}
+	if why := c.whyTooLarge(j); why != "" && j.fullDisks.scratch {
+		return why + ": " + more
 	}
 	t := j.failedTask
 	if t == nil { // a snapshot lacks it
@@ -110,7 +116,11 @@ func (c *Core) scratchWarnings(j *job, p *layout.Job) model.Notes {
 	if p.Collected.Kind == need.Outputs.Kind { // otherwise it is only an upper bound
 		need.ReduceTask = layout.TaskScratch(p.Collected.Value, c.sched.SlotMemory())
 	}
-	if w := need.Warning(c.Executors()); w != "" {
+	passes, w := layout.PlanPasses(p, need.Outputs, need.ReduceTask, c.room(j), c.cfg.OneProcess)
+	if passes == nil {
+		w = need.Warning(c.Executors())
+	}
+	if w != "" {
 		return model.Notes{model.CodeScratch.Warning(w)}
 	}
 	return nil
@@ -143,6 +153,11 @@ func (c *Core) watchScratch() {
 		return
 	}
 	c.scratchFullSince = time.Time{}
+	if why := c.whyTooLarge(j); why != "" && j.scratchBytes() > 0 {
+		c.stop(j, model.JobFailed, model.Failf(model.ReasonDiskFull, "the scratch disks of all executors are full: %s: %s%s",
+			why, layout.Room{}.Advice(c.cfg.OneProcess), c.fullDiskNote()))
+		return
+	}
 	c.stop(j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"the scratch disks of all executors are full, %s of that are map outputs of this job: give the executors more space (--temp-dir, --temp-limit), start more of them, or give the job less input at a time%s",
 		model.Size(j.scratchBytes()), c.fullDiskNote()))

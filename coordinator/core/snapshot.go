@@ -127,6 +127,9 @@ func (c *Core) restoreJob(j *job) error {
 	if n := j.Change.numSplits(); n < 0 || n > j.Splits.len() {
 		return fmt.Errorf("it rewrites %d splits of %d", n, j.Splits.len())
 	}
+	if j.Passes != nil && len(j.Passes.List) == 0 {
+		return errors.New("it has no pass")
+	}
 	if j.Conf.Job != "" {
 		j.setOptions()
 	}

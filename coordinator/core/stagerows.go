@@ -53,6 +53,13 @@ func (j *job) resultStages() []int {
 	if last < 0 {
 		return nil
 	}
+	if j.inPasses() {
+		var maps []int
+		for n := 0; n <= last; n += 2 {
+			maps = append(maps, n)
+		}
+		return maps
+	}
 	if needs := j.shapes[last].Needs; len(needs) > 0 && !j.runsProgram(last) {
 		return needs
 	}
@@ -61,9 +68,12 @@ func (j *job) resultStages() []int {
 
 // expectResult sets what the published files must contain.
 func (j *job) expectResult(args *commit.StepArgs) {
-	if n := len(j.stagesOfInput()); n > 0 {
+	if len(j.stagesOfInput()) > 0 {
 		args.Conf = j.confOf(max(len(j.Planned)-1, 0))
-		args.ExpectedRows, _, _ = j.Stages[n-1].written() // as many as were read and not filtered; see rowsMismatch
+	}
+	for _, st := range j.stagesOfInput() {
+		rows, _, _ := st.written() // together as many as were read and not filtered; see rowsMismatch
+		args.ExpectedRows += rows
 	}
 	j.expectRewrite(args)
 	for _, n := range j.resultStages() {
@@ -105,7 +115,7 @@ func (j *job) countStages(r *model.Receipt) {
 		r.Deleted += in.deleted
 		r.Store.Add(in.store)
 		if st.Kind == model.TaskMap {
-			r.MapTasks += len(st.Tasks)
+			r.MapTasks += max(len(st.Tasks), st.Counts.Tasks) // a pass that has ended has only the counts
 			continue
 		}
 		r.Tasks += len(st.Tasks)

@@ -24,6 +24,8 @@ func (j *job) plannedShapes() []scheduler.Shape {
 	shapes := shapesOfConf(c)
 	if len(j.Planned) > 0 {
 		shapes = shapesOfStages(j.Planned)
+	} else if j.inPasses() {
+		shapes = shapesOfPasses(len(j.Passes.List))
 	}
 	if n := j.Change.numSplits(); n > 0 {
 		if n == j.Splits.len() { // the job has no new rows

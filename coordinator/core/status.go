@@ -102,7 +102,8 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 			continue
 		}
 		k := st.Counts
-		if j.live() {
+		live := j.live() && !j.isPast(n)
+		if live {
 			k = c.sched.Counts(j.stageID(n))
 		}
 		s := model.StageStatus{
@@ -110,7 +111,7 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 			Rows: st.Rows, Bytes: st.Bytes, Files: st.Files, RowsGoal: j.rowsGoal(n),
 		}
 		st.Profile.show(&s)
-		if j.live() {
+		if live {
 			s.TaskSeconds = c.sched.TaskSeconds(j.stageID(n))
 		}
 		if len(j.Planned) > 0 {
@@ -118,6 +119,11 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 			j.showKey(&s)
 		} else if j.rewrites(n) {
 			s.Name = rewriteName
+		} else if p := j.passOf(n); p != nil {
+			var shown bool
+			if s.Name, shown = p.stageName(st.Kind); !shown {
+				continue
+			}
 		}
 		for id, p := range j.progress { // sums do not depend on the order
 			if a, ok := c.sched.Attempt(id); ok && id.Task.Stage == n && a.State == scheduler.AttemptRunning {

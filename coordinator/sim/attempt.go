@@ -12,14 +12,15 @@ import (
 
 // attempt is an attempt that runs on an executor.
 type attempt struct {
-	x        *executor
-	a        model.Assignment
-	job      *simJob
-	scratch  int64
-	ends     time.Duration // estimated
-	reads    bool          // whether it reads map outputs
-	rows     []row         // that it has read
-	requests []request     // one for each source
+	x         *executor
+	a         model.Assignment
+	job       *simJob
+	scratch   int64
+	overQuota bool          // it will reach its quota
+	ends      time.Duration // estimated
+	reads     bool          // whether it reads map outputs
+	rows      []row         // that it has read
+	requests  []request     // one for each source
 }
 
 // startAttempt starts an attempt, unless it runs or has finished here already.
@@ -41,9 +42,15 @@ func (x *executor) startAttempt(m message.Assign) {
 		if !a.reads {
 			a.scratch = a.a.Spec.Split.Rows * rowBytes
 		}
+		if p := a.a.Conf.Pass; p != nil {
+			a.scratch = int64(len(a.job.inPass(a.job.splits[id.Task.Index], p))) * rowBytes
+		}
 	}
 	if a.job.sorts && a.reads {
 		a.collect()
+	}
+	if quota := a.a.Quota; quota > 0 && a.scratch > quota {
+		a.scratch, a.overQuota = quota, true
 	}
 	x.used += a.scratch
 	if a.job.runsProgram(id.Task.Stage) != (m.Assignment.Program != nil) {
@@ -89,6 +96,10 @@ func (a *attempt) finish() {
 		}
 	}
 	m := &made{in: a.rows, out: a.job.compute(id, a.rows)}
+	if a.a.Spec.Kind == model.TaskMap {
+		m.pass = a.a.Conf.Pass
+		m.out = a.job.inPass(m.out, m.pass)
+	}
 	for _, src := range a.a.Sources {
 		m.reads = append(m.reads, src.Attempt)
 	}
@@ -134,6 +145,8 @@ func (a *attempt) failure() *model.Failure {
 	case reads && a.job.largeSplit == id.Task.Index && a.a.Memory > 0 && a.a.Memory < x.memory && a.a.Memory < 200<<20 &&
 		w.hit(OutOfMemory, 1000):
 		return model.Failf(model.ReasonOutOfMemory, "%d bytes of memory are not enough", a.a.Memory)
+	case a.overQuota:
+		return model.Failf(model.ReasonDiskFull, "the quota is reached").WithCode(model.CodeScratch)
 	case a.scratch > 0 && x.used > x.capacity && (w.profile.keepsDisks() || w.hit(DiskFull, 1000)):
 		return model.Failf(model.ReasonDiskFull, "no space left").WithCode(model.CodeScratch)
 	case w.hit(AttemptIO, 60):
@@ -143,7 +156,8 @@ func (a *attempt) failure() *model.Failure {
 }
 
 func (a *attempt) fail(f *model.Failure) {
-	e := message.AttemptFailed{Attempt: a.a.Attempt, Failure: *f}
+	e := message.AttemptFailed{Attempt: a.a.Attempt, Failure: *f,
+		OverQuota: a.overQuota && f.Reason == model.ReasonDiskFull}
 	a.x.drop(a.a.Attempt)
 	a.x.reports[a.a.Attempt] = e
 	a.x.w.tracef("executor %s: %s failed: %s", a.x.id, a.a.Attempt, f.Message)

@@ -84,9 +84,9 @@ func (a *autoscaler) check(wanted int) {
 
 // heldBytes returns the size of the map outputs of a job that are the results of their tasks.
 func (c *checker) heldBytes(j *simJob) (bytes int64) {
-	for task := range c.committed {
-		if task.Job == j.id && task.Stage == 0 {
-			bytes += int64(len(j.splits[task.Index])) * rowBytes
+	for task, id := range c.committed {
+		if task.Job == j.id && task.Stage == j.pastStages {
+			bytes += int64(len(c.w.made[id].out)) * rowBytes
 		}
 	}
 	return bytes

@@ -34,7 +34,7 @@ const (
 )
 
 // capacityRuns are the faults whose runs have their own executors and jobs.
-var capacityRuns = []Fault{Crowded, Autoscaler, TightScratch, SpotMachines}
+var capacityRuns = []Fault{Crowded, Autoscaler, TightScratch, SpotMachines, SmallScratch}
 
 // drawCapacity turns some profiles into that of such a run. All jobs must succeed.
 func (w *World) drawCapacity(p *profile) {
@@ -61,6 +61,8 @@ func (w *World) setUpCapacity() bool {
 		w.setUpTightScratch()
 	case w.profile.enabled[SpotMachines]:
 		w.setUpSpotMachines()
+	case w.profile.enabled[SmallScratch]:
+		w.setUpSmallScratch()
 	default:
 		return false
 	}

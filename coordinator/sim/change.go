@@ -40,7 +40,7 @@ func (j *simJob) rewrites(stage int) bool {
 	case j.spec.NoShuffle:
 		return stage == 1
 	}
-	return stage == 2
+	return stage == j.pastStages+2
 }
 
 // planChange adds the masks to a plan, and moves the splits of the stored files to its change.

@@ -36,7 +36,7 @@ import (
 //  17. An outage of the store ends a plan or a publication only after the grace period. When the store is back, the
 //     output of an ended job has only its old files or only its new ones; see outages.go.
 //
-// capacity.go, autoscaler.go and scratch.go have the checks from 20 on, which concern the use of resources.
+// capacity.go, autoscaler.go, scratch.go and passes.go have the checks from 20 on, which concern the use of resources.
 type checker struct {
 	w   *World
 	now time.Time // of the last entry
@@ -90,6 +90,7 @@ type attemptState struct {
 	on      model.Incarnation
 	threads int
 	memory  int64
+	quota   int64
 	mapping bool
 	reads   map[int][]model.AttemptID // the map outputs that it reads, by stage and task
 	ended   string                    // "" while it runs
@@ -195,7 +196,8 @@ func (c *checker) attemptStarted(a *core.AttemptStarted) {
 	if !c.joined[a.On] {
 		c.fail(3, "attempt %s starts on %s, which never registered", a.Attempt, a.On)
 	}
-	c.attempts[a.Attempt] = &attemptState{on: a.On, threads: a.Threads, memory: a.Memory,
+	c.inCurrentPass(a)
+	c.attempts[a.Attempt] = &attemptState{on: a.On, threads: a.Threads, memory: a.Memory, quota: a.Quota,
 		mapping: kind != model.TaskReduce || c.w.jobOf(a.Attempt.Task.Job).runsProgram(a.Attempt.Task.Stage),
 		reads:   c.inputs(a.Attempt)}
 	c.w.result.Attempts++

@@ -38,6 +38,8 @@ func (c *checker) jobEntry(e *core.Entry) {
 				len(j.stages))
 		}
 		j.stages = append(j.stages, *e.StageStarted)
+	case e.PassStarted != nil:
+		c.passStarted(e.PassStarted)
 	case e.JobStopping != nil:
 		c.stopping(e.JobStopping)
 	case e.PublishMoved != nil:

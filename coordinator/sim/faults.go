@@ -71,6 +71,7 @@ const (
 	PlanWaits                     // a plan waits for a slow store, a store that does not answer, or its output
 	HandOver                      // the leader stops in order, and another one leads
 	JobTimeout                    // a job has a timeout that may be too short
+	SmallScratch                  // no job fits into the disks; see passes.go
 	numFaults
 )
 
@@ -88,6 +89,7 @@ var faultNames = [numFaults]string{
 	"connections reset", "busy holder", "slow cluster",
 	"broken link", "no access", "no route", "file denied", "file gone", "store away", "long outage", "store gone",
 	"backfill", "killer plan", "plan waits", "handover", "job timeout",
+	"small scratch",
 }
 
 func (f Fault) String() string { return faultNames[f] }

@@ -55,6 +55,9 @@ type simJob struct {
 	changes   bool // see change.go
 	numStored int  // the last splits are stored files
 
+	rereads    bool // see passes.go
+	pastStages int  // those of the passes that have ended
+
 	planNeeds planNeeds
 	planState planState
 }
@@ -116,6 +119,7 @@ func (w *World) newJob(number int) {
 func (w *World) addJob(j *simJob, at time.Duration) {
 	w.jobs = append(w.jobs, j)
 	w.result.Jobs++
+	w.drawPasses(j)
 	w.after(at, func() { w.submit(j) })
 }
 
@@ -217,7 +221,7 @@ func (j *simJob) plan(id model.JobID) layout.Job {
 			Writing: model.Writing{Codec: "zstd", TargetFileBytes: 8 * rowBytes, RowGroupBytes: rowBytes},
 			Out:     j.spec.Out, StagingDir: j.spec.Out + "/staging",
 		},
-		InputFiles: int64(len(j.splits)), Demand: j.demand,
+		InputFiles: int64(len(j.splits)), Demand: j.demand, Rereads: j.rereads && !j.spec.NoShuffle,
 	}
 	if j.fused {
 		p.Conf.Execution = model.ExecutionFused
@@ -312,6 +316,7 @@ func (w *World) mapOutput(id model.AttemptID) model.MapOutput {
 		}
 	}
 	o.Values = int64(len(perKey))
+	j.addPass(&o, m)
 	return o
 }
 

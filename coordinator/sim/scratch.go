@@ -48,9 +48,14 @@ func (j *simJob) sortValues(n int) {
 }
 
 // largestPartition returns the bytes of the largest partition in a range.
-func (j *simJob) largestPartition(r model.ReduceRange) (most int64) {
+func (j *simJob) largestPartition(r model.ReduceRange) int64 {
+	return j.largestOf(slices.Concat(j.splits...), r)
+}
+
+// largestOf is largestPartition for some of the rows.
+func (j *simJob) largestOf(rows []row, r model.ReduceRange) (most int64) {
 	sizes := map[model.PartitionKey]int64{}
-	for _, row := range slices.Concat(j.splits...) {
+	for _, row := range rows {
 		if key := j.keyOf(0, row); r.Contains(key) {
 			sizes[key] += rowBytes
 			most = max(most, sizes[key])
@@ -61,7 +66,7 @@ func (j *simJob) largestPartition(r model.ReduceRange) (most int64) {
 
 // collect sets the scratch space of a reduce attempt that sorts, before it runs.
 func (a *attempt) collect() {
-	bytes := a.job.largestPartition(*a.a.Spec.Range)
+	bytes := a.job.largestOf(a.job.rowsOfPass(&a.a), *a.a.Spec.Range)
 	if bytes <= a.a.Memory/4 {
 		return
 	}
@@ -177,7 +182,7 @@ func (w *World) setUpSpotMachines() {
 
 // keepsDisks reports whether small disks stay small, and full, after the faults have stopped.
 func (p *profile) keepsDisks() bool {
-	return p.enabled[Autoscaler] || p.enabled[TightScratch] || p.enabled[SpotMachines]
+	return p.enabled[Autoscaler] || p.enabled[TightScratch] || p.enabled[SpotMachines] || p.enabled[SmallScratch]
 }
 
 // admitted checks the start of an attempt.

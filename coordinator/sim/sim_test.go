@@ -119,6 +119,8 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 		sum.Followed += r.Followed
 		sum.Unread += r.Unread
 		sum.GaveWay += r.GaveWay
+		sum.Passes += r.Passes
+		sum.Overflows += r.Overflows
 		sum.Collected += r.Collected
 		sum.Stopped += r.Stopped
 		for f, n := range r.Faults {

@@ -14,6 +14,9 @@ import (
 
 const maxSimStages = 6
 
+// idsPerSplit is the distance between the ids of the first rows of two splits.
+const idsPerSplit = 1000
+
 // simStage is a stage of a job with programs.
 type simStage struct {
 	needs   []int
@@ -26,6 +29,7 @@ type simStage struct {
 type made struct {
 	reads   []model.AttemptID
 	in, out []row
+	pass    *model.Pass // of a map attempt
 }
 
 // newGraph gives the job random stages. Every stage except the last one is read by a later one.
@@ -67,7 +71,7 @@ func (w *World) newGraph(j *simJob) {
 func (w *World) newRows(split int) []row {
 	var rows []row
 	for range w.rng.between(1, 12) {
-		rows = append(rows, row{id: split*1000 + len(rows), hash: uint32(w.rng.next())})
+		rows = append(rows, row{id: split*idsPerSplit + len(rows), hash: uint32(w.rng.next())})
 	}
 	return rows
 }
@@ -77,10 +81,10 @@ func (j *simJob) needs(stage int) []int {
 	switch {
 	case len(j.stages) > 0:
 		return j.stages[stage].needs
-	case stage == 0, j.rewrites(stage):
+	case stage%2 == 0, j.rewrites(stage):
 		return nil
 	}
-	return []int{0}
+	return []int{stage - 1}
 }
 
 func (j *simJob) runsProgram(stage int) bool { return len(j.stages) > 0 && j.stages[stage].program }

@@ -45,6 +45,7 @@ type Result struct {
 	Kills                     int // executors that tasks have killed
 	Collected                 int // reduce attempts that have needed scratch space
 	GaveWay                   int // jobs that have released their map outputs
+	Passes, Overflows         int // passes that have started, and that were given up
 }
 
 // Limits of a run. A run that exceeds them is regarded as endless.
@@ -194,9 +195,13 @@ func (w *World) stopFaults() {
 	if !gone && !w.anyExecutor() && !w.profile.enabled[Autoscaler] {
 		w.newExecutor()
 	}
-	w.check.deadline = w.now + calmLimit
-	w.after(calmLimit, func() {
-		w.fail("%v after the faults have stopped, these jobs have not ended: %s", calmLimit, w.check.unfinished())
+	limit := calmLimit
+	if w.profile.enabled[SmallScratch] { // two jobs can take turns, with many passes each
+		limit *= 2
+	}
+	w.check.deadline = w.now + limit
+	w.after(limit, func() {
+		w.fail("%v after the faults have stopped, these jobs have not ended: %s", limit, w.check.unfinished())
 	})
 }
 

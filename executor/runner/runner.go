@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/fetch"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
+	"github.com/sluice-engine/sluice/shuffle/pass"
 	"github.com/sluice-engine/sluice/shuffle/read"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/write"
@@ -101,6 +102,8 @@ type attempt struct {
 	drained func() error
 	// unhashed are the columns of the plan, if the attempt joins some of them.
 	unhashed []model.ColumnHash
+	// pass leaves out the rows of other passes; nil unless a map task has a model.Pass.
+	pass *pass.Source
 }
 
 // drainedSource calls a function after its source is closed.
@@ -219,8 +222,7 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 		}
 		source, err = r.Source(ctx, &r.Conf)
 	} else {
-		source, err = files.New(files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads,
-			MemoryBytes: r.MemoryBytes, Uncached: r.uncached(), InTask: true, Computed: r.computed})
+		source, err = r.openSplit()
 	}
 	if err != nil {
 		return write.Config{}, err
@@ -241,6 +243,21 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	}, nil
 }
 
+// openSplit returns the rows of the split that belong to the attempt.
+func (r *attempt) openSplit() (_ input.Source, err error) {
+	c := files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads, MemoryBytes: r.MemoryBytes,
+		Uncached: r.uncached(), InTask: true, Computed: r.computed}
+	if r.Conf.Pass == nil {
+		return files.New(c)
+	}
+	if r.pass, err = pass.New(&r.Conf, r.Spec.Task.Index, r.Threads); err != nil {
+		return nil, err
+	}
+	c.Look, r.pass.Progress = r.pass.Look(r.Spec.Split), func(rows, bytes int64) { r.progress(rows, bytes, 0) }
+	r.pass.Source, err = files.New(c)
+	return r.pass, err
+}
+
 // namingInput returns the file after which {input} names the files of the task, whose split has no other file.
 func (r *attempt) namingInput() string {
 	if !r.Conf.Spec.FileName.HasInput() || r.Spec.Split == nil || len(r.Spec.Split.Chunks) == 0 {
@@ -255,9 +272,15 @@ func (r *attempt) mapSplit(ctx context.Context, progress func(rows, bytes int64)
 	if err != nil {
 		return model.MapOutput{}, err
 	}
+	if r.pass != nil { // the operator sees only some of the rows
+		c.Progress = nil
+	}
 	out, err := write.Run(ctx, c)
 	if err != nil {
 		return model.MapOutput{}, errors.Join(err, r.FS.RemoveAll(r.dir()))
+	}
+	if r.pass != nil {
+		r.pass.AddTo(&out)
 	}
 	return out, nil
 }

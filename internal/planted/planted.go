@@ -71,6 +71,8 @@ const (
 	HandoverCounts Bug = "handover counts"
 	// TimeoutFromPlan counts the timeout of a job from the end of its plan.
 	TimeoutFromPlan Bug = "timeout from plan"
+	// PassLost leaves out the rows of the third pass of a job.
+	PassLost Bug = "pass lost"
 )
 
 // Bugs has all of them.
@@ -81,4 +83,5 @@ var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpi
 	PlanEndsAtOutage, PublishEndsAtOutage, NeverSettled,
 	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
 	PlansUnlimited, WaitingPlanHoldsUp, PlanDeathsIgnored, PlanNotAlone, HandoverCounts, TimeoutFromPlan,
+	PassLost,
 }

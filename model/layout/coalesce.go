@@ -1,6 +1,10 @@
 package layout
 
-import "github.com/sluice-engine/sluice/model"
+import (
+	"sort"
+
+	"github.com/sluice-engine/sluice/model"
+)
 
 // Coalesce combines neighbouring partitions while their sum is at most target, as Spark's CoalesceShufflePartitions
 // does, and returns the bounds of each group. A group smaller than minSize is added to a neighbour even if the
@@ -76,6 +80,10 @@ func (p *ReduceInput) parts(bytes int64) int64 {
 // do.
 func (p *ReduceInput) joinSmall(ranges []model.ReduceRange, bytes, rows []int64, from, to int) []model.ReduceRange {
 	groups := Coalesce(bytes[from:to], p.TargetFileBytes, p.MinBytes)
+	if p.Even && len(groups) > 1 {
+		with := func(target int) [][2]int { return Coalesce(bytes[from:to], int64(target), p.MinBytes) }
+		groups = with(sort.Search(int(p.TargetFileBytes), func(target int) bool { return len(with(target)) <= len(groups) }))
+	}
 	for i, g := range groups {
 		r := model.ReduceRange{Lo: uint32(from), Hi: uint32(to), Joined: true}
 		if i > 0 {

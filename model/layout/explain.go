@@ -104,6 +104,7 @@ type Explanation struct {
 	WriteTasks   Figure          `json:"write_tasks"`
 	ShuffleBytes Figure          `json:"shuffle_bytes"`
 	Scratch      Scratch         `json:"scratch,omitzero"`
+	Passes       *PassPlan       `json:"passes,omitempty"` // nil if the job fits into its scratch space
 	FilesOut     Figure          `json:"files_out"`
 	BytesOut     Figure          `json:"bytes_out"`
 	FileBytes    Figure          `json:"average_file_bytes"`

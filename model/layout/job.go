@@ -37,6 +37,8 @@ type Job struct {
 	Collected Figure
 	// Undivided is the largest part of all rows that one task must sort because of their keys; 0 if it is not known.
 	Undivided float64
+	// Rereads states that the job may read its input several times, to shuffle in passes.
+	Rereads bool
 	// Skipped are files that cannot be read. InputFiles does not include them.
 	Skipped []model.BadFile
 	// LaterFiles is the number of files that a compaction, or a job with --keep-options, leaves to the next job.

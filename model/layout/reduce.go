@@ -105,6 +105,8 @@ type ReduceInput struct {
 	CutByKeys bool
 	// MinBytes is the size below which Join always adds a bucket to a neighbour.
 	MinBytes int64
+	// Even makes Join give its groups similar sizes, in place of a small last one. Each pass would leave one.
+	Even bool
 }
 
 // ReduceInputOf returns the input for the tasks that write the files of a shuffle, without Keys.

@@ -115,6 +115,8 @@ type AttemptFailed struct {
 	Incarnation model.Incarnation
 	Attempt     model.AttemptID
 	Failure     model.Failure
+	// OverQuota states that it has failed because of model.Assignment.Quota.
+	OverQuota bool
 }
 
 func (Register) toCoordinator()      {}

@@ -74,6 +74,8 @@ type Options struct {
 
 	// attemptMemory replaces the memory that an attempt may use, so that tests spill small data; 0 changes nothing.
 	attemptMemory int64
+	// beforeAttempt, if set, lets a test act between two tasks.
+	beforeAttempt func(*model.Assignment)
 	// Stores replaces the object stores in tests. The job closes them.
 	Stores *stores.Set
 }
@@ -101,6 +103,7 @@ func Run(ctx context.Context, o Options, spec model.JobSpec,
 	if err != nil {
 		return st, err
 	}
+	e.space.SetLimit(int64(spec.MaxScratch))
 	o.Execution = cmp.Or(o.Execution, model.ExecutionFused)
 	if o.Execution == model.ExecutionFused && !spec.NoShuffle {
 		e.o.Slots = 1
@@ -222,7 +225,7 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	files := work.New(work.Config{
 		Site: plan.Site{FS: fsys, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
 			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache,
-			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile, Machine: e.machine},
+			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile, Machine: e.machine, ReadsOnce: e.o.Source != nil},
 		Published: e.o.Files, Compaction: e.o.Compaction, Scratch: e.space, ResultSpace: e.results.dir,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}
@@ -314,6 +317,9 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 		Open: func(ctx context.Context) (executor.Session, error) { return pipe.OpenSession(ctx) },
 		Run: func(ctx context.Context, dir string, budget int64, a model.Assignment,
 			progress func(model.Progress)) (model.AttemptResult, error) {
+			if e.o.beforeAttempt != nil {
+				e.o.beforeAttempt(&a)
+			}
 			res, err := run(ctx, dir, cmp.Or(e.o.attemptMemory, budget), a, progress)
 			return res, withoutOutageOfDisks(err)
 		},

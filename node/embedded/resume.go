@@ -58,6 +58,7 @@ func (e *embedded) takeJournal(ctx context.Context, id model.JobID) error {
 		if err != nil {
 			return err
 		}
+		e.space.SetLimit(int64(left.spec.MaxScratch))
 		e.o.Execution = left.conf.Execution // for a new plan
 		if left.conf.Execution == model.ExecutionFused && left.conf.Partitioning.Kind != model.PartitionNone {
 			e.o.Slots = 1

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage/openfiles"
@@ -47,6 +48,21 @@ func OpenScratch(temp []string, limit int64, reserve scratch.Reserve, keep time.
 	}
 	s, err := scratch.Open(c)
 	return s, memory, err
+}
+
+// FreeScratch returns about how many bytes the result of OpenScratch could hold, without opening it; 0 if that is not
+// known.
+func FreeScratch(temp []string, memory int64) int64 {
+	if len(temp) == 0 {
+		temp = []string{DefaultTempDir()}
+	}
+	dirs := lists.Of(temp, func(path string) scratch.Dir { return scratch.Dir{Path: filepath.Clean(path)} })
+	inMemory, _ := scratch.InMemory(dirs) // FreeIn fails for the same reason
+	for _, i := range inMemory {
+		dirs[i].Limit = memory / memoryScratchShare / int64(len(inMemory))
+	}
+	free, _ := scratch.FreeIn(dirs) // the job reports a directory that it cannot use
+	return free
 }
 
 // watchScratch runs space.Watch until stop is called.

@@ -42,7 +42,7 @@ func (d DryRun) prepare(ctx context.Context, s plan.Site, spec model.JobSpec,
 	}
 	return plan.Prepare(ctx, spec, plan.Request{Site: s, ID: "plan", UUID: uuid.Nil.String(),
 		Slots: max(d.Slots, 1), SlotMemory: d.SlotMemory, ClusterThreads: d.ClusterThreads,
-		AnyOutput: d.AnyOutput, Compaction: c, MeanExecutor: d.meanExecutor(),
+		AnyOutput: d.AnyOutput, Compaction: c, MeanExecutor: d.meanExecutor(), ScratchBytes: d.scratchBytes(),
 		Search: func(fsys vfs.FS) (losers.Options, func() error) { return dryRunSearch(fsys, d.Memory, d.TempDirs...) }})
 }
 

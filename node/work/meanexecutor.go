@@ -1,6 +1,9 @@
 package work
 
 import (
+	"cmp"
+	"math"
+
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -25,4 +28,19 @@ func (d DryRun) meanExecutor() layout.MeanExecutor {
 	m.Memory = lists.Sum(alive, func(x model.ExecutorStatus) int64 { return x.Memory }) / int64(m.Count)
 	m.Reducing = process.MaxReducing(2 * m.Memory) // attempts get about half of the limit
 	return m
+}
+
+// scratchBytes returns the free scratch space of these processes; 0 if it is not known.
+func (d DryRun) scratchBytes() (free int64) {
+	if d.ClusterThreads == 0 {
+		return process.FreeScratch(d.TempDirs, d.Memory)
+	}
+	for _, x := range d.Executors {
+		if x.State == model.ExecutorAlive && x.ScratchFree == 0 {
+			return 0
+		} else if x.State == model.ExecutorAlive {
+			free += min(cmp.Or(x.ScratchShare, x.ScratchFree), math.MaxInt64/int64(len(d.Executors)))
+		}
+	}
+	return free
 }

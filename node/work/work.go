@@ -75,6 +75,12 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		Claimer: &claimer{Work: w, job: a}, Submitted: a.Submitted, Result: a.Result}
 	if r.Cluster {
 		r.Machine, r.ClusterThreads = a.Machine, a.Threads
+	} else if w.Scratch != nil {
+		r.MeanExecutor = DryRun{Site: w.Site, Slots: slots}.meanExecutor()
+		r.ScratchBytes, _ = w.Scratch.Free()
+	}
+	if a.Staged {
+		r.Execution = model.ExecutionStaged
 	}
 	r.Search = func(fsys vfs.FS) (losers.Options, func() error) { return w.searchOptions(ctx, fsys, &a.Spec) }
 	if w.Compaction != nil {

@@ -100,9 +100,14 @@ func (s *Selector) Select(ctx context.Context, g *RowGroup) (*RowGroup, error) {
 	case g.Rows:
 		return g, nil
 	}
+	return g.With(rows), nil
+}
+
+// With returns the row group with only some of its rows, which ascend.
+func (g *RowGroup) With(rows []uint32) *RowGroup {
 	some := *g
 	some.Rows, some.Leaves = int64(len(rows)), &selected{Stepper: Stepper{Leaves: g.Leaves, Rows: g.Rows}, rows: rows}
-	return &some, nil
+	return &some
 }
 
 // rows returns the indices of the rows that meet the condition.

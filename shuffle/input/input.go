@@ -59,6 +59,9 @@ type RowGroup struct {
 	Index   int
 	// Number is that of the first row among all rows of the job, if the job shuffles them.
 	Number int64
+	// Picked has the place that each row had in the row group, if the rows of other passes were taken out; else nil.
+	// The partition of a row can depend on its place.
+	Picked []uint32
 
 	Rows  int64 // more than 0
 	Bytes int64 // size in the input, for progress reports

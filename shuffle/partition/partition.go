@@ -33,6 +33,16 @@ type Source struct {
 	RowGroup int
 	FirstRow int64 // index of the batch's first row in its row group
 	Number   int64 // of the batch's first row among all rows of the job, if rows are shuffled
+	// Picked has the distance of each row from that first row, if the batch lacks rows of other passes; else nil.
+	Picked []uint32
+}
+
+// distance returns how many rows a row of the batch is after FirstRow.
+func (s *Source) distance(row int) uint64 {
+	if s.Picked != nil {
+		return uint64(s.Picked[row])
+	}
+	return uint64(row)
 }
 
 // roundRobinStart returns the partition of the first row of a row group: xxh3 of the path, NUL and the row group's
@@ -385,7 +395,7 @@ func (a *Assigner) Numbers(src Source, vecs []*vector.Vector, rows int, keys *or
 	}
 	out = slices.Grow(out[:0], rows)[:rows]
 	if a.places != nil {
-		return out, a.places.numbers(src.Number, out)
+		return out, a.places.numbers(src, out)
 	}
 	r.find(vecs, keys, out)
 	return out, nil
@@ -405,6 +415,12 @@ func (a *Assigner) numbers(src Source, vecs []*vector.Vector, known, out []uint3
 			return nil
 		}
 		next := (roundRobinStart(src, n) + uint64(src.FirstRow)%n) % n
+		if src.Picked != nil {
+			for i := range out {
+				out[i] = uint32((next + src.distance(i)) % n)
+			}
+			return nil
+		}
 		for i := range out {
 			out[i] = uint32(next)
 			next++
@@ -417,7 +433,7 @@ func (a *Assigner) numbers(src Source, vecs []*vector.Vector, known, out []uint3
 	case model.PartitionRange:
 		a.ranges.numbers(vecs, out)
 	case model.PartitionShuffled:
-		return a.places.numbers(src.Number, out)
+		return a.places.numbers(src, out)
 	default:
 		clear(out)
 	}

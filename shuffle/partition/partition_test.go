@@ -72,10 +72,10 @@ func TestPlacementNeverChanges(t *testing.T) {
 			t.Errorf("%q: %v, was %v", path, got, want)
 		}
 	}
-	for src, want := range map[Source]uint64{
-		{RelPath: "part-00000.parquet", RowGroup: 0}:        617,
-		{RelPath: "part-00000.parquet", RowGroup: 1}:        483,
-		{RelPath: "day=2021-08-28/a.parquet", RowGroup: 12}: 276,
+	for want, src := range map[uint64]Source{
+		617: {RelPath: "part-00000.parquet", RowGroup: 0},
+		483: {RelPath: "part-00000.parquet", RowGroup: 1},
+		276: {RelPath: "day=2021-08-28/a.parquet", RowGroup: 12},
 	} {
 		if got := roundRobinStart(src, 1000); got != want {
 			t.Errorf("%v: %d, was %d", src, got, want)

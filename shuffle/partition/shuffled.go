@@ -22,13 +22,14 @@ func NewShuffled(p *model.Partitioning) *Shuffled {
 	return &Shuffled{order: permutation.New(rows, p.Seed.Number()), rows: rows, buckets: uint64(p.NumBuckets())}
 }
 
-// numbers sets the bucket of each row of a batch, whose first row has the number first among all rows of the job.
-func (s *Shuffled) numbers(first int64, out []uint32) error {
-	if first < 0 || uint64(first)+uint64(len(out)) > s.rows {
+// numbers sets the bucket of each row of a batch.
+func (s *Shuffled) numbers(src Source, out []uint32) error {
+	first := uint64(src.Number)
+	if src.Number < 0 || (len(out) > 0 && first+src.distance(len(out)-1) >= s.rows) {
 		return changedRows(s.rows)
 	}
 	for i := range out {
-		out[i] = s.bucket(s.order.Place(uint64(first) + uint64(i)))
+		out[i] = s.bucket(s.order.Place(first + src.distance(i)))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ func TestShuffledRowsFillBucketsEvenly(t *testing.T) {
 		p := model.Partitioning{Kind: model.PartitionShuffled, Rows: int64(c.rows), N: c.n, Parts: c.parts, Seed: "3"}
 		s := NewShuffled(&p)
 		buckets := make([]uint32, c.rows)
-		if err := s.numbers(0, buckets); err != nil {
+		if err := s.numbers(Source{}, buckets); err != nil {
 			t.Fatal(err)
 		}
 		var rows []uint64 // of all buckets, in their new order
@@ -48,7 +48,7 @@ func TestShuffledRowsFillBucketsEvenly(t *testing.T) {
 // TestChangedInputIsNoticed has other numbers of rows than the plan.
 func TestChangedInputIsNoticed(t *testing.T) {
 	s := NewShuffled(&model.Partitioning{Kind: model.PartitionShuffled, Rows: 10, N: 2, Parts: 1, Seed: "3"})
-	if err := s.numbers(8, make([]uint32, 3)); err == nil {
+	if err := s.numbers(Source{Number: 8}, make([]uint32, 3)); err == nil {
 		t.Error("an eleventh row has a place")
 	}
 	if _, err := s.Arrange(0, 4, nil); err == nil {

@@ -21,6 +21,7 @@ type naming struct {
 	ending  string // end of the names, with the codec
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
+	first    int // the part number of task 0; see model.JobConf.PartOf
 	ring     model.Ring
 	table    bool
 	plain    bool // see model.TableWriting.PlainNames
@@ -62,6 +63,7 @@ var fileSuffix = map[string]string{
 func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
+		first:    c.PartOf(0),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
 		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt), ring: c.Partitioning.Ring(),
 	}
@@ -86,7 +88,7 @@ func (n naming) manifest() string {
 // The names of two tasks differ: by the number of the task, or by that of the partition. Tasks that share a numbered
 // partition count in different ranges.
 func (n naming) final(key model.PartitionKey, count int) string {
-	number := n.attempt.Task.Index
+	number := n.first + n.attempt.Task.Index
 	if n.numbered {
 		number = int(n.ring.WithNumber(key).Bucket)
 	}

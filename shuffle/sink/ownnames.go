@@ -24,6 +24,9 @@ func newOwnNames(c *model.JobConf, attempt model.AttemptID) *ownNames {
 	if !c.WritesInPlace() {
 		return nil
 	}
+	if c.Pass != nil { // the names do not contain the stage
+		attempt.Task.Index += c.Pass.FirstTask
+	}
 	return &ownNames{uuid: c.UUID, tag: c.ToTable.Tag, attempt: attempt, hashed: c.ToTable.Hashed,
 		shared: regexp.MustCompile(regexp.QuoteMeta(c.UUID) + `(-[0-9a-f]{16})?`)}
 }

@@ -59,6 +59,9 @@ func (e extent) bytes() int64 {
 
 // source identifies the rows of the extent for the round-robin partitioner.
 func (e extent) source() partition.Source {
+	if g := e.group; g.Picked != nil {
+		return partition.Source{RelPath: g.RelPath, RowGroup: g.Index, Number: g.Number, Picked: g.Picked[e.first:][:e.rows]}
+	}
 	return partition.Source{RelPath: e.group.RelPath, RowGroup: e.group.Index, FirstRow: e.first,
 		Number: e.group.Number + e.first}
 }

@@ -88,6 +88,7 @@ type Space struct {
 	files    map[string]*file
 	used     map[*run]int64
 	peak     int64
+	limit    int64 // see SetLimit
 	reserved map[*Reservation]bool
 }
 
@@ -248,6 +249,12 @@ func (s *Space) resize(path string, size int64) error {
 		if limit := s.c.Dirs[f.of.on].Limit; limit > 0 && s.usedOn(f.of.on)+grows > limit {
 			return fmt.Errorf("the limit of %d bytes for %s is reached: %w", limit, s.c.Dirs[f.of.on].Path, unix.ENOSPC)
 		}
+		if s.limit > 0 && s.usedOnAll()+grows > s.limit {
+			return fmt.Errorf("the limit of %d bytes of --max-scratch is reached: %w", s.limit, unix.ENOSPC)
+		}
+		if err := s.charge(path, grows); err != nil {
+			return err
+		}
 	}
 	s.used[f.of] += grows
 	if grows > 0 {
@@ -258,6 +265,21 @@ func (s *Space) resize(path string, size int64) error {
 		delete(s.files, path)
 	}
 	return nil
+}
+
+// SetLimit limits the content of all directories together; 0 is no limit.
+func (s *Space) SetLimit(bytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.limit = bytes
+}
+
+// withinLimit returns the part of some free bytes that SetLimit leaves. It must be called with mu held.
+func (s *Space) withinLimit(free int64) int64 {
+	if s.limit == 0 {
+		return free
+	}
+	return min(free, s.limit-s.usedOnAll())
 }
 
 // Used returns the total size of the files in the scratch directories of this process.
@@ -295,7 +317,9 @@ func (s *Space) Size() (n int64) {
 			n += u.Total
 		}
 	}
-	return n
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return min(n, cmp.Or(s.limit, n))
 }
 
 // usedOn must be called with mu held.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -46,6 +47,23 @@ func InMemory(dirs []Dir) ([]int, error) {
 		}
 	}
 	return out, nil
+}
+
+// FreeIn returns about how many bytes a Space with the directories could hold. They need not exist yet.
+func FreeIn(dirs []Dir) (free int64, err error) {
+	seen := map[string]bool{}
+	for _, d := range dirs {
+		u, err := usageAbove(d.Path)
+		if err != nil {
+			return 0, err
+		}
+		room := max(u.Free-min(u.Total/20, maxLowWater), 0)
+		if !seen[u.Device] || d.Limit > 0 {
+			free += min(room, cmp.Or(d.Limit, room))
+		}
+		seen[u.Device] = true
+	}
+	return free, nil
 }
 
 // usageAbove returns the usage of the nearest existing parent directory: the missing directories will be created there.
@@ -89,6 +107,7 @@ func (s *Space) room() (room []int64, lost []error) {
 		if d.Limit > 0 {
 			room[i] = min(room[i], d.Limit-s.usedOn(i))
 		}
+		room[i] = s.withinLimit(room[i])
 	}
 	return room, lost
 }
@@ -105,7 +124,7 @@ func (s *Space) Free() (free int64, low bool) {
 		low = low && room[i] <= 0 && lost[i] == nil
 		free += max(0, room[i]-s.outstanding(i))
 	}
-	return free, low
+	return max(s.withinLimit(free), 0), low
 }
 
 // outstanding returns the reserved bytes on a disk that were not written yet. It must be called with mu held.
@@ -125,6 +144,10 @@ type Reservation struct {
 	on    *run
 	bytes int64
 	path  string // directory that the attempt writes to
+
+	// Space.mu guards these fields; see SetQuota. written is an upper bound of the size of the attempt's files.
+	quota, written int64
+	exceeded       bool
 }
 
 // Reserve reserves bytes on the disk with the most space. name is the directory of the attempt relative to the run
@@ -157,6 +180,50 @@ func (s *Space) Reserve(name string, bytes int64) (*Reservation, error) {
 	r.path = r.on.dir + "/" + name
 	s.reserved[r] = true
 	return r, nil
+}
+
+// SetQuota limits the files of the attempt: those in its directory, and in directories whose names add a dot and more
+// to that. 0 is no limit.
+func (r *Reservation) SetQuota(bytes int64) {
+	r.s.mu.Lock()
+	defer r.s.mu.Unlock()
+	r.quota = bytes
+}
+
+// Exceeded reports whether a write has failed because of the quota.
+func (r *Reservation) Exceeded() bool {
+	r.s.mu.Lock()
+	defer r.s.mu.Unlock()
+	return r.exceeded
+}
+
+func (r *Reservation) owns(path string) bool {
+	rest, ok := strings.CutPrefix(path, r.path)
+	return ok && rest != "" && (rest[0] == '/' || rest[0] == '.')
+}
+
+// charge returns ENOSPC if a file cannot grow by some bytes within the quota of its attempt. It must be called with mu
+// held.
+func (s *Space) charge(path string, bytes int64) error {
+	for r := range s.reserved {
+		if r.quota == 0 || !r.owns(path) {
+			continue
+		}
+		if r.written+bytes > r.quota { // some files may have been removed
+			r.written = 0
+			for name, f := range s.files {
+				if r.owns(name) {
+					r.written += f.size
+				}
+			}
+		}
+		if r.written+bytes > r.quota {
+			r.exceeded = true
+			return fmt.Errorf("the attempt has reached its %d bytes of --max-scratch: %w", r.quota, unix.ENOSPC)
+		}
+		r.written += bytes
+	}
+	return nil
 }
 
 // Dir returns the run directory that has the space.

@@ -83,6 +83,10 @@ func (p *printer) estimates(e layout.Explanation) {
 		}
 		figure("scratch space", s.Peak, Size, note)
 	}
+	if passes := e.Passes; passes != nil {
+		figure("passes", passes.Count, Count,
+			"read "+Size(passes.BytesRead.Value)+" in all, with "+Size(passes.Room)+" of scratch space")
+	}
 	figure("write tasks", e.WriteTasks, Count, "")
 	figure("files out", e.FilesOut, Count, Size(e.FileBytes.Value)+" each on average")
 	figure("bytes out", e.BytesOut, Size, "")

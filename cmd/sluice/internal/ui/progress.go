@@ -80,7 +80,7 @@ func Of(st model.JobStatus) Snapshot {
 	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: Escaped(st.Detail), Ended: st.State.Terminal()}
 	for _, g := range st.Stages {
 		name := string(g.Kind)
-		if st.Spec.ChangesRows() && g.Name != "" { // the rewrite can follow another stage of direct tasks
+		if len(st.Spec.Stages) == 0 && g.Name != "" { // passes and the rewrite follow other stages of their kind
 			name = g.Name
 		}
 		s.Lanes = append(s.Lanes, Lane{

@@ -88,6 +88,9 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		p.pair("tasks", "%s", tasks(r))
 		p.pair("shuffle", "%s", shuffle(r))
 	}
+	if r.Passes > 0 {
+		p.pair("passes", "%d, which read %s in all", r.Passes, Size(r.BytesRead))
+	}
 	if r.EmptyText > 0 {
 		p.pair("note", "%s with an empty text as partition value: readers see null", counted(r.EmptyText, "row"))
 	}

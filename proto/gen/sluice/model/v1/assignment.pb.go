@@ -39,6 +39,8 @@ type Assignment struct {
 	Memory int64 `protobuf:"varint,6,opt,name=memory" json:"memory,omitempty"`
 	// If the attempt has less memory than usual: the usual amount, on which the bytes of its output depend.
 	WholeMemory int64 `protobuf:"varint,960,opt,name=whole_memory,json=wholeMemory" json:"whole_memory,omitempty"`
+	// The most bytes that the attempt may have on scratch; 0 is no limit.
+	Quota int64 `protobuf:"varint,2910,opt,name=quota" json:"quota,omitempty"`
 	// The program that computes the rows which the task writes; absent if the rows do not change.
 	Program *Program `protobuf:"bytes,400,opt,name=program" json:"program,omitempty"`
 	// The stages whose shuffles the program reads, in the order of program.reads.
@@ -124,6 +126,13 @@ func (x *Assignment) GetMemory() int64 {
 func (x *Assignment) GetWholeMemory() int64 {
 	if x != nil {
 		return x.WholeMemory
+	}
+	return 0
+}
+
+func (x *Assignment) GetQuota() int64 {
+	if x != nil {
+		return x.Quota
 	}
 	return 0
 }
@@ -746,7 +755,9 @@ type JobConf struct {
 	// How new objects are encrypted, unless to_table specifies that.
 	OutEncryption []*Encryption `protobuf:"bytes,138,rep,name=out_encryption,json=outEncryption" json:"out_encryption,omitempty"`
 	// How new data files get the keys of stored ones, if no encryption is stated.
-	KeptKeys      *KeptKeys `protobuf:"bytes,1432,opt,name=kept_keys,json=keptKeys" json:"kept_keys,omitempty"`
+	KeptKeys *KeptKeys `protobuf:"bytes,1432,opt,name=kept_keys,json=keptKeys" json:"kept_keys,omitempty"`
+	// Set in the assignments of a job whose shuffle does not fit into the scratch space.
+	Pass          *Pass `protobuf:"bytes,2910,opt,name=pass" json:"pass,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1194,6 +1205,129 @@ func (x *JobConf) GetKeptKeys() *KeptKeys {
 	return nil
 }
 
+func (x *JobConf) GetPass() *Pass {
+	if x != nil {
+		return x.Pass
+	}
+	return nil
+}
+
+// Pass is the part of a shuffle that is on scratch at one time: the rows with from <= position < to.
+type Pass struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	From  *Position              `protobuf:"bytes,1,opt,name=from" json:"from,omitempty"`
+	To    *Position              `protobuf:"bytes,2,opt,name=to" json:"to,omitempty"`
+	// The estimated part of all rows that the pass has.
+	Share float64 `protobuf:"fixed64,3,opt,name=share" json:"share,omitempty"`
+	// The number of positions that each map task reports.
+	Samples int64 `protobuf:"varint,4,opt,name=samples" json:"samples,omitempty"`
+	// An earlier pass has rows of the first partition.
+	Continues bool `protobuf:"varint,5,opt,name=continues" json:"continues,omitempty"`
+	// A later pass has rows of the last partition.
+	Cuts bool `protobuf:"varint,6,opt,name=cuts" json:"cuts,omitempty"`
+	// The number of earlier passes whose files are published.
+	Number int64 `protobuf:"varint,7,opt,name=number" json:"number,omitempty"`
+	// {task} in the file names of its first reduce task.
+	FirstPart int64 `protobuf:"varint,8,opt,name=first_part,json=firstPart" json:"first_part,omitempty"`
+	// The number of reduce tasks of all earlier passes.
+	FirstTask     int64 `protobuf:"varint,9,opt,name=first_task,json=firstTask" json:"first_task,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Pass) Reset() {
+	*x = Pass{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Pass) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Pass) ProtoMessage() {}
+
+func (x *Pass) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Pass.ProtoReflect.Descriptor instead.
+func (*Pass) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Pass) GetFrom() *Position {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *Pass) GetTo() *Position {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *Pass) GetShare() float64 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *Pass) GetSamples() int64 {
+	if x != nil {
+		return x.Samples
+	}
+	return 0
+}
+
+func (x *Pass) GetContinues() bool {
+	if x != nil {
+		return x.Continues
+	}
+	return false
+}
+
+func (x *Pass) GetCuts() bool {
+	if x != nil {
+		return x.Cuts
+	}
+	return false
+}
+
+func (x *Pass) GetNumber() int64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Pass) GetFirstPart() int64 {
+	if x != nil {
+		return x.FirstPart
+	}
+	return 0
+}
+
+func (x *Pass) GetFirstTask() int64 {
+	if x != nil {
+		return x.FirstTask
+	}
+	return 0
+}
+
 // CopiedColumn is a column whose cells are written as they were read, although the job needs its values.
 type CopiedColumn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1207,7 +1341,7 @@ type CopiedColumn struct {
 
 func (x *CopiedColumn) Reset() {
 	*x = CopiedColumn{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1353,7 @@ func (x *CopiedColumn) String() string {
 func (*CopiedColumn) ProtoMessage() {}
 
 func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1366,7 @@ func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedColumn.ProtoReflect.Descriptor instead.
 func (*CopiedColumn) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CopiedColumn) GetName() string {
@@ -1260,7 +1394,7 @@ type JoinedColumn struct {
 
 func (x *JoinedColumn) Reset() {
 	*x = JoinedColumn{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1406,7 @@ func (x *JoinedColumn) String() string {
 func (*JoinedColumn) ProtoMessage() {}
 
 func (x *JoinedColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1419,7 @@ func (x *JoinedColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinedColumn.ProtoReflect.Descriptor instead.
 func (*JoinedColumn) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JoinedColumn) GetColumns() []string {
@@ -1316,7 +1450,7 @@ type Category struct {
 
 func (x *Category) Reset() {
 	*x = Category{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1462,7 @@ func (x *Category) String() string {
 func (*Category) ProtoMessage() {}
 
 func (x *Category) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1475,7 @@ func (x *Category) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Category.ProtoReflect.Descriptor instead.
 func (*Category) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Category) GetPath() []string {
@@ -1405,7 +1539,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1551,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1564,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Inspection) GetKind() string {
@@ -1481,7 +1615,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1627,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1640,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Findings) GetAnswers() [][]byte {
@@ -1538,7 +1672,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1684,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1697,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Rename) GetFrom() string {
@@ -1612,7 +1746,7 @@ type OutDialect struct {
 
 func (x *OutDialect) Reset() {
 	*x = OutDialect{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1758,7 @@ func (x *OutDialect) String() string {
 func (*OutDialect) ProtoMessage() {}
 
 func (x *OutDialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1771,7 @@ func (x *OutDialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutDialect.ProtoReflect.Descriptor instead.
 func (*OutDialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OutDialect) GetDelimiter() string {
@@ -1700,7 +1834,7 @@ var File_sluice_model_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xc5\x03\n" +
+	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xdc\x03\n" +
 	"\n" +
 	"Assignment\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12-\n" +
@@ -1709,7 +1843,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\asources\x18\x04 \x03(\v2\x1a.sluice.model.v1.MapSourceR\asources\x12\x18\n" +
 	"\athreads\x18\x05 \x01(\x03R\athreads\x12\x16\n" +
 	"\x06memory\x18\x06 \x01(\x03R\x06memory\x12\"\n" +
-	"\fwhole_memory\x18\xc0\a \x01(\x03R\vwholeMemory\x123\n" +
+	"\fwhole_memory\x18\xc0\a \x01(\x03R\vwholeMemory\x12\x15\n" +
+	"\x05quota\x18\xde\x16 \x01(\x03R\x05quota\x123\n" +
 	"\aprogram\x18\x90\x03 \x01(\v2\x18.sluice.model.v1.ProgramR\aprogram\x121\n" +
 	"\x05reads\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.ReadStageR\x05reads\x120\n" +
 	"\x06access\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\x06access\"d\n" +
@@ -1748,7 +1883,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xc8\x11\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xf4\x11\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1824,7 +1959,20 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"outDialect\x12+\n" +
 	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\x12C\n" +
 	"\x0eout_encryption\x18\x8a\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\routEncryption\x127\n" +
-	"\tkept_keys\x18\x98\v \x01(\v2\x19.sluice.model.v1.KeptKeysR\bkeptKeysJ\x04\b\x0f\x10\x16J\x04\bP\x10QJ\x06\b\xb8\x03\x10\xb9\x03\"S\n" +
+	"\tkept_keys\x18\x98\v \x01(\v2\x19.sluice.model.v1.KeptKeysR\bkeptKeys\x12*\n" +
+	"\x04pass\x18\xde\x16 \x01(\v2\x15.sluice.model.v1.PassR\x04passJ\x04\b\x0f\x10\x16J\x04\bP\x10QJ\x06\b\xb8\x03\x10\xb9\x03\"\x98\x02\n" +
+	"\x04Pass\x12-\n" +
+	"\x04from\x18\x01 \x01(\v2\x19.sluice.model.v1.PositionR\x04from\x12)\n" +
+	"\x02to\x18\x02 \x01(\v2\x19.sluice.model.v1.PositionR\x02to\x12\x14\n" +
+	"\x05share\x18\x03 \x01(\x01R\x05share\x12\x18\n" +
+	"\asamples\x18\x04 \x01(\x03R\asamples\x12\x1c\n" +
+	"\tcontinues\x18\x05 \x01(\bR\tcontinues\x12\x12\n" +
+	"\x04cuts\x18\x06 \x01(\bR\x04cuts\x12\x16\n" +
+	"\x06number\x18\a \x01(\x03R\x06number\x12\x1d\n" +
+	"\n" +
+	"first_part\x18\b \x01(\x03R\tfirstPart\x12\x1d\n" +
+	"\n" +
+	"first_task\x18\t \x01(\x03R\tfirstTask\"S\n" +
 	"\fCopiedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"(\n" +
@@ -1874,7 +2022,7 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
@@ -1884,69 +2032,74 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
 	(*FeedDeletes)(nil),           // 6: sluice.model.v1.FeedDeletes
 	(*JobConf)(nil),               // 7: sluice.model.v1.JobConf
-	(*CopiedColumn)(nil),          // 8: sluice.model.v1.CopiedColumn
-	(*JoinedColumn)(nil),          // 9: sluice.model.v1.JoinedColumn
-	(*Category)(nil),              // 10: sluice.model.v1.Category
-	(*Inspection)(nil),            // 11: sluice.model.v1.Inspection
-	(*Findings)(nil),              // 12: sluice.model.v1.Findings
-	(*Rename)(nil),                // 13: sluice.model.v1.Rename
-	(*OutDialect)(nil),            // 14: sluice.model.v1.OutDialect
-	(*AttemptID)(nil),             // 15: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 16: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 17: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-	(*Split)(nil),                 // 19: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 20: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 21: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 22: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 23: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 24: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 25: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 26: sluice.model.v1.SortOrder
-	(*Encryption)(nil),            // 27: sluice.model.v1.Encryption
-	(*KeptKeys)(nil),              // 28: sluice.model.v1.KeptKeys
-	(*ColumnForm)(nil),            // 29: sluice.model.v1.ColumnForm
-	(*StoreUse)(nil),              // 30: sluice.model.v1.StoreUse
+	(*Pass)(nil),                  // 8: sluice.model.v1.Pass
+	(*CopiedColumn)(nil),          // 9: sluice.model.v1.CopiedColumn
+	(*JoinedColumn)(nil),          // 10: sluice.model.v1.JoinedColumn
+	(*Category)(nil),              // 11: sluice.model.v1.Category
+	(*Inspection)(nil),            // 12: sluice.model.v1.Inspection
+	(*Findings)(nil),              // 13: sluice.model.v1.Findings
+	(*Rename)(nil),                // 14: sluice.model.v1.Rename
+	(*OutDialect)(nil),            // 15: sluice.model.v1.OutDialect
+	(*AttemptID)(nil),             // 16: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 17: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 18: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
+	(*Split)(nil),                 // 20: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 21: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 22: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 23: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 24: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 25: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 26: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 27: sluice.model.v1.SortOrder
+	(*Encryption)(nil),            // 28: sluice.model.v1.Encryption
+	(*KeptKeys)(nil),              // 29: sluice.model.v1.KeptKeys
+	(*Position)(nil),              // 30: sluice.model.v1.Position
+	(*ColumnForm)(nil),            // 31: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 32: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	15, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	16, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	16, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	17, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
 	7,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	17, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	18, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
 	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
 	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	18, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	19, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
 	7,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	19, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	20, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
 	7,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	20, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	21, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
 	6,  // 14: sluice.model.v1.JobConf.deletes:type_name -> sluice.model.v1.FeedDeletes
-	21, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	13, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
-	22, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	23, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	24, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	25, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	26, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	10, // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
-	8,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	9,  // 24: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
-	14, // 25: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
-	27, // 26: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
-	28, // 27: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
-	29, // 28: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	7,  // 29: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	19, // 30: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 31: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	30, // 32: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	22, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	14, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
+	23, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	24, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	25, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	26, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	27, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	11, // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	9,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
+	10, // 24: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
+	15, // 25: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
+	28, // 26: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
+	29, // 27: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
+	8,  // 28: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
+	30, // 29: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
+	30, // 30: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
+	31, // 31: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	7,  // 32: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	20, // 33: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 34: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	32, // 35: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1964,7 +2117,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

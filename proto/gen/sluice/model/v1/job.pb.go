@@ -2526,7 +2526,11 @@ type Receipt struct {
 	// Set for a job that has removed data files.
 	Removed *Removal `protobuf:"bytes,2160,opt,name=removed" json:"removed,omitempty"`
 	// Set for a delete, and for a job with unique_by.
-	Changes       *RowChanges `protobuf:"bytes,2200,opt,name=changes" json:"changes,omitempty"`
+	Changes *RowChanges `protobuf:"bytes,2200,opt,name=changes" json:"changes,omitempty"`
+	// The number of passes of a shuffle that did not fit into the scratch space; 0 for one pass.
+	Passes int64 `protobuf:"varint,2910,opt,name=passes" json:"passes,omitempty"`
+	// The sum of the input of these passes.
+	BytesRead     int64 `protobuf:"varint,2911,opt,name=bytes_read,json=bytesRead" json:"bytes_read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2881,6 +2885,20 @@ func (x *Receipt) GetChanges() *RowChanges {
 		return x.Changes
 	}
 	return nil
+}
+
+func (x *Receipt) GetPasses() int64 {
+	if x != nil {
+		return x.Passes
+	}
+	return 0
+}
+
+func (x *Receipt) GetBytesRead() int64 {
+	if x != nil {
+		return x.BytesRead
+	}
+	return 0
 }
 
 // Removal describes the data that a job removes from its output.
@@ -3798,7 +3816,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\tR\acommand\x12\x14\n" +
-	"\x05quiet\x18\x05 \x01(\bR\x05quiet\"\xf9\f\n" +
+	"\x05quiet\x18\x05 \x01(\bR\x05quiet\"\xb2\r\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3853,7 +3871,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\vlater_files\x18\xf9\x05 \x01(\x03R\n" +
 	"laterFiles\x123\n" +
 	"\aremoved\x18\xf0\x10 \x01(\v2\x18.sluice.model.v1.RemovalR\aremoved\x126\n" +
-	"\achanges\x18\x98\x11 \x01(\v2\x1b.sluice.model.v1.RowChangesR\achanges\"\x8c\x02\n" +
+	"\achanges\x18\x98\x11 \x01(\v2\x1b.sluice.model.v1.RowChangesR\achanges\x12\x17\n" +
+	"\x06passes\x18\xde\x16 \x01(\x03R\x06passes\x12\x1e\n" +
+	"\n" +
+	"bytes_read\x18\xdf\x16 \x01(\x03R\tbytesRead\"\x8c\x02\n" +
 	"\aRemoval\x127\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\v2\x17.sluice.model.v1.FigureR\n" +

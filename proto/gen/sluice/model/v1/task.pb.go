@@ -2332,7 +2332,11 @@ type MapOutput struct {
 	// A sample of the sort keys, if the job sorts and has slices_all.
 	Keys []*KeySample `protobuf:"bytes,1100,rep,name=keys" json:"keys,omitempty"`
 	// Values of the input that JobConf.recomputed has changed.
-	Corrected     int64 `protobuf:"varint,2460,opt,name=corrected" json:"corrected,omitempty"`
+	Corrected int64 `protobuf:"varint,2460,opt,name=corrected" json:"corrected,omitempty"`
+	// The rows of in_rows that belong to other passes.
+	Elsewhere int64 `protobuf:"varint,2910,opt,name=elsewhere" json:"elsewhere,omitempty"`
+	// Positions that are drawn evenly from the rows of all passes.
+	Sample        []*Position `protobuf:"bytes,2911,rep,name=sample" json:"sample,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2521,6 +2525,99 @@ func (x *MapOutput) GetCorrected() int64 {
 	return 0
 }
 
+func (x *MapOutput) GetElsewhere() int64 {
+	if x != nil {
+		return x.Elsewhere
+	}
+	return 0
+}
+
+func (x *MapOutput) GetSample() []*Position {
+	if x != nil {
+		return x.Sample
+	}
+	return nil
+}
+
+// Position is the place of a row in the output of a shuffle.
+type Position struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Bucket uint32                 `protobuf:"varint,1,opt,name=bucket" json:"bucket,omitempty"`
+	Path   []byte                 `protobuf:"bytes,2,opt,name=path" json:"path,omitempty"`
+	// The sort key.
+	Key   []byte `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
+	Split int64  `protobuf:"varint,4,opt,name=split" json:"split,omitempty"`
+	// Counts the rows of the split that the job does not leave out.
+	Row           int64 `protobuf:"varint,5,opt,name=row" json:"row,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Position) Reset() {
+	*x = Position{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Position) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Position) ProtoMessage() {}
+
+func (x *Position) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Position.ProtoReflect.Descriptor instead.
+func (*Position) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Position) GetBucket() uint32 {
+	if x != nil {
+		return x.Bucket
+	}
+	return 0
+}
+
+func (x *Position) GetPath() []byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *Position) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *Position) GetSplit() int64 {
+	if x != nil {
+		return x.Split
+	}
+	return 0
+}
+
+func (x *Position) GetRow() int64 {
+	if x != nil {
+		return x.Row
+	}
+	return 0
+}
+
 // ManifestRef identifies a manifest, which lists the files that an attempt staged.
 type ManifestRef struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2536,7 +2633,7 @@ type ManifestRef struct {
 
 func (x *ManifestRef) Reset() {
 	*x = ManifestRef{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2645,7 @@ func (x *ManifestRef) String() string {
 func (*ManifestRef) ProtoMessage() {}
 
 func (x *ManifestRef) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2658,7 @@ func (x *ManifestRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRef.ProtoReflect.Descriptor instead.
 func (*ManifestRef) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ManifestRef) GetPath() string {
@@ -2600,7 +2697,7 @@ type FetchCounters struct {
 
 func (x *FetchCounters) Reset() {
 	*x = FetchCounters{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2612,7 +2709,7 @@ func (x *FetchCounters) String() string {
 func (*FetchCounters) ProtoMessage() {}
 
 func (x *FetchCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +2722,7 @@ func (x *FetchCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchCounters.ProtoReflect.Descriptor instead.
 func (*FetchCounters) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FetchCounters) GetLocalBytes() int64 {
@@ -2706,7 +2803,7 @@ type WriteOutput struct {
 
 func (x *WriteOutput) Reset() {
 	*x = WriteOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +2815,7 @@ func (x *WriteOutput) String() string {
 func (*WriteOutput) ProtoMessage() {}
 
 func (x *WriteOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +2828,7 @@ func (x *WriteOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteOutput.ProtoReflect.Descriptor instead.
 func (*WriteOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WriteOutput) GetAttempt() *AttemptID {
@@ -2921,7 +3018,7 @@ type WorkTime struct {
 
 func (x *WorkTime) Reset() {
 	*x = WorkTime{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3030,7 @@ func (x *WorkTime) String() string {
 func (*WorkTime) ProtoMessage() {}
 
 func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3043,7 @@ func (x *WorkTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
 func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WorkTime) GetReading() float64 {
@@ -3011,7 +3108,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3120,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3133,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -3121,7 +3218,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3133,7 +3230,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3146,7 +3243,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -3205,7 +3302,7 @@ type KeySample struct {
 
 func (x *KeySample) Reset() {
 	*x = KeySample{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3314,7 @@ func (x *KeySample) String() string {
 func (*KeySample) ProtoMessage() {}
 
 func (x *KeySample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3327,7 @@ func (x *KeySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySample.ProtoReflect.Descriptor instead.
 func (*KeySample) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{28}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KeySample) GetPartition() *PartitionKey {
@@ -3495,7 +3592,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12\x1d\n" +
-	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\xdb\x06\n" +
+	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\xae\a\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x17\n" +
@@ -3522,7 +3619,15 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\x12\x19\n" +
 	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\x12/\n" +
 	"\x04keys\x18\xcc\b \x03(\v2\x1a.sluice.model.v1.KeySampleR\x04keys\x12\x1d\n" +
-	"\tcorrected\x18\x9c\x13 \x01(\x03R\tcorrected\"I\n" +
+	"\tcorrected\x18\x9c\x13 \x01(\x03R\tcorrected\x12\x1d\n" +
+	"\telsewhere\x18\xde\x16 \x01(\x03R\telsewhere\x122\n" +
+	"\x06sample\x18\xdf\x16 \x03(\v2\x19.sluice.model.v1.PositionR\x06sample\"p\n" +
+	"\bPosition\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\fR\x04path\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\fR\x03key\x12\x14\n" +
+	"\x05split\x18\x04 \x01(\x03R\x05split\x12\x10\n" +
+	"\x03row\x18\x05 \x01(\x03R\x03row\"I\n" +
 	"\vManifestRef\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x10\n" +
@@ -3604,7 +3709,7 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
 	(*Mask)(nil),           // 1: sluice.model.v1.Mask
@@ -3628,71 +3733,73 @@ var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*BadRecords)(nil),     // 19: sluice.model.v1.BadRecords
 	(*BadFile)(nil),        // 20: sluice.model.v1.BadFile
 	(*MapOutput)(nil),      // 21: sluice.model.v1.MapOutput
-	(*ManifestRef)(nil),    // 22: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil),  // 23: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),    // 24: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),       // 25: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),       // 26: sluice.model.v1.StoreUse
-	(*Progress)(nil),       // 27: sluice.model.v1.Progress
-	(*KeySample)(nil),      // 28: sluice.model.v1.KeySample
-	(*TableFile)(nil),      // 29: sluice.model.v1.TableFile
-	(*PartitionField)(nil), // 30: sluice.model.v1.PartitionField
-	(*SortOrder)(nil),      // 31: sluice.model.v1.SortOrder
-	(*PartitionKey)(nil),   // 32: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),         // 33: sluice.model.v1.TaskID
-	(*AttemptID)(nil),      // 34: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),    // 35: sluice.model.v1.Incarnation
+	(*Position)(nil),       // 22: sluice.model.v1.Position
+	(*ManifestRef)(nil),    // 23: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),  // 24: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),    // 25: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),       // 26: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),       // 27: sluice.model.v1.StoreUse
+	(*Progress)(nil),       // 28: sluice.model.v1.Progress
+	(*KeySample)(nil),      // 29: sluice.model.v1.KeySample
+	(*TableFile)(nil),      // 30: sluice.model.v1.TableFile
+	(*PartitionField)(nil), // 31: sluice.model.v1.PartitionField
+	(*SortOrder)(nil),      // 32: sluice.model.v1.SortOrder
+	(*PartitionKey)(nil),   // 33: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),         // 34: sluice.model.v1.TaskID
+	(*AttemptID)(nil),      // 35: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),    // 36: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	2,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	29, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	30, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
 	1,  // 2: sluice.model.v1.SplitChunk.masks:type_name -> sluice.model.v1.Mask
 	0,  // 3: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
 	7,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	30, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
-	31, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
+	31, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	32, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
 	6,  // 7: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
 	5,  // 8: sluice.model.v1.Partitioning.curves:type_name -> sluice.model.v1.Curve
 	7,  // 9: sluice.model.v1.Curve.grid:type_name -> sluice.model.v1.Steps
 	9,  // 10: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	32, // 11: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	32, // 12: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	33, // 13: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	33, // 11: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	33, // 12: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	34, // 13: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
 	3,  // 14: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
 	11, // 15: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	34, // 16: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	35, // 17: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	35, // 16: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	36, // 17: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
 	13, // 18: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	32, // 19: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	33, // 19: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
 	17, // 20: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	34, // 21: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	35, // 21: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
 	13, // 22: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
 	15, // 23: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
 	16, // 24: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
 	18, // 25: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
 	20, // 26: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	26, // 27: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	27, // 27: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
 	19, // 28: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	25, // 29: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	28, // 30: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
-	34, // 31: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	22, // 32: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	18, // 33: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	16, // 34: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	23, // 35: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	20, // 36: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	26, // 37: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	19, // 38: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	25, // 39: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	18, // 40: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
-	34, // 41: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	26, // 42: sluice.model.v1.Progress.store:type_name -> sluice.model.v1.StoreUse
-	32, // 43: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	26, // 29: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	29, // 30: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
+	22, // 31: sluice.model.v1.MapOutput.sample:type_name -> sluice.model.v1.Position
+	35, // 32: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	23, // 33: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	18, // 34: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	16, // 35: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	24, // 36: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	20, // 37: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	27, // 38: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	19, // 39: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	26, // 40: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	18, // 41: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
+	35, // 42: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	27, // 43: sluice.model.v1.Progress.store:type_name -> sluice.model.v1.StoreUse
+	33, // 44: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3708,7 +3815,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

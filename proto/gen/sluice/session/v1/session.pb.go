@@ -1145,7 +1145,9 @@ type AttemptFailed struct {
 	// The attempt.
 	Attempt *v1.AttemptID `protobuf:"bytes,2,opt,name=attempt" json:"attempt,omitempty"`
 	// The reason.
-	Failure       *v1.Failure `protobuf:"bytes,3,opt,name=failure" json:"failure,omitempty"`
+	Failure *v1.Failure `protobuf:"bytes,3,opt,name=failure" json:"failure,omitempty"`
+	// It has failed because of the quota in its assignment.
+	OverQuota     bool `protobuf:"varint,4,opt,name=over_quota,json=overQuota" json:"over_quota,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1199,6 +1201,13 @@ func (x *AttemptFailed) GetFailure() *v1.Failure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *AttemptFailed) GetOverQuota() bool {
+	if x != nil {
+		return x.OverQuota
+	}
+	return false
 }
 
 // Leaving reports that the executor accepts no more tasks. It still serves its map outputs, so that other executors can
@@ -2446,11 +2455,13 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\x06output\x18\x02 \x01(\v2\x1a.sluice.model.v1.MapOutputR\x06output\"\x85\x01\n" +
 	"\rWriteFinished\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x124\n" +
-	"\x06output\x18\x02 \x01(\v2\x1c.sluice.model.v1.WriteOutputR\x06output\"\xb9\x01\n" +
+	"\x06output\x18\x02 \x01(\v2\x1c.sluice.model.v1.WriteOutputR\x06output\"\xd8\x01\n" +
 	"\rAttemptFailed\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x124\n" +
 	"\aattempt\x18\x02 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x122\n" +
-	"\afailure\x18\x03 \x01(\v2\x18.sluice.model.v1.FailureR\afailure\"I\n" +
+	"\afailure\x18\x03 \x01(\v2\x18.sluice.model.v1.FailureR\afailure\x12\x1d\n" +
+	"\n" +
+	"over_quota\x18\x04 \x01(\bR\toverQuota\"I\n" +
 	"\aLeaving\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\"\x85\x01\n" +
 	"\fOutputCopied\x12>\n" +
