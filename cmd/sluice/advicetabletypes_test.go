@@ -110,6 +110,20 @@ var _ = addAdvice(
 		s.told("query 'from t' --input t=2.csv --out mart --mode append").again("--widen")
 		s.wantInMart("zip", "1|80331", "2|01099")
 	}},
+	advice{"a code that a query renames", "make the column text with --widen", func(s *scene) {
+		s.write("1.csv", "id,zip\n1,80331\n")
+		s.write("2.csv", "id,code\n2,01099\n")
+		s.must("query 'from t' --input t=1.csv --out mart")
+		s.told("query 'select id, code as zip from t' --input t=2.csv --out mart --mode append").again("--widen")
+		s.wantInMart("zip", "1|80331", "2|01099")
+	}},
+	advice{"a code that a query puts in the place of a number", "make the column text with --widen", func(s *scene) {
+		s.write("1.csv", "id,zip\n1,80331\n")
+		s.write("2.csv", "id,zip,code\n2,5,01099\n")
+		s.must("query 'from t' --input t=1.csv --out mart")
+		s.told("query 'select id, code as zip from t' --input t=2.csv --out mart --mode append").again("--widen")
+		s.wantInMart("zip", "1|80331", "2|01099")
+	}},
 	advice{"a renamed version of an upsert", "is its new name, add --select", func(s *scene) {
 		const job = "repartition landing --out mart --new --settle 0 --mode upsert --unique-by id --newest-by ts"
 		s.write("landing/1.csv", "id,ts,email\n1,1,old\n")

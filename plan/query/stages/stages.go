@@ -14,6 +14,7 @@ package stages
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -206,18 +207,18 @@ func (j *Queries) bind(ctx context.Context, types map[string][]string) error {
 		tables = append(tables, t)
 	}
 	j.inputTables = tables
-	if err := j.checkTypes(); err != nil {
-		return err
-	}
 	if job.AsOf != "" && !j.readsTable() {
 		return input.NoTableAsOf()
 	}
 	for i := range job.Stages {
 		t, err := j.analyse(ctx, job.Stages[i], tables, job.Stages[i+1:])
 		if err != nil {
-			return err
+			return cmp.Or(j.checkTypes(nil), err) // a misspelt type can be the cause
 		}
 		tables = append(tables, t)
+	}
+	if err := j.checkTypes(j.steps[len(j.steps)-1].division.Result); err != nil {
+		return err
 	}
 	return j.findReaders()
 }

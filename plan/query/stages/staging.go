@@ -42,8 +42,7 @@ func (j *Queries) widenedToText(last *step) (names []string) {
 		isRenamed := func(term string) bool {
 			return strings.HasPrefix(strings.ToLower(term), strings.ToLower(c.Name)+" as ")
 		}
-		given := slices.Contains(r.Given, c.Name) || j.job.GivenTypes().Names(c.Name)
-		if given && c.Type == "VARCHAR" && !slices.Contains(r.Untyped, c.Name) &&
+		if slices.Contains(r.Given, c.Name) && c.Type == "VARCHAR" && !slices.Contains(r.Untyped, c.Name) &&
 			!slices.ContainsFunc(j.job.Select, isRenamed) {
 			names = append(names, c.Name)
 		}

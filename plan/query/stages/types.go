@@ -22,7 +22,12 @@ import (
 )
 
 // A job has one list of types for all its inputs. A type applies to each input that has the column, and whose column
-// can get the type.
+// can get the type. With the option widen it can also name a column of the result that is text.
+
+// makesText reports whether the options ask to make a column of the output text, like that of the result.
+func (j *Queries) makesText(c query.Column) bool {
+	return j.job.Widen && c.Type == "VARCHAR" && j.job.GivenTypes().Names(c.Name)
+}
 
 // lookWithTypes returns the survey of an input with the types that apply to it.
 func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, needed string) (*survey.Survey, error) {
@@ -32,7 +37,8 @@ func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, needed st
 			AllFooters: j.job.AddsColumns()}
 		s, err := input.SurveyFor(ctx, r, output.Files(j.output.Dir))
 		unfit := new(footers.TypeError)
-		if len(j.job.Inputs) == 1 || !errors.As(err, &unfit) || !job.Types.Has(unfit.Option) {
+		if !errors.As(err, &unfit) || !job.Types.Has(unfit.Option) ||
+			len(j.job.Inputs) == 1 && (!j.job.Widen || !unfit.Missing) {
 			return s, err
 		}
 		j.unfitTypes = append(j.unfitTypes, unfit)
@@ -40,8 +46,9 @@ func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, needed st
 	}
 }
 
-// checkTypes refuses a type that applies to no input, and notes the inputs whose column keeps its type.
-func (j *Queries) checkTypes() error {
+// checkTypes refuses a type that applies to no input and no column of the result, and notes the inputs whose column keeps
+// its type.
+func (j *Queries) checkTypes(result []query.Column) error {
 	isColumn := func(name string) bool {
 		return slices.ContainsFunc(j.Inputs(), func(in *survey.Survey) bool {
 			return in.Schema.Columns.Root().FieldIndexByName(name) >= 0
@@ -49,7 +56,8 @@ func (j *Queries) checkTypes() error {
 	}
 	for _, option := range j.job.AsTyped(isColumn).Types {
 		column := option.Column
-		applies := option.Origin == coltype.Late
+		applies := option.Origin == coltype.Late ||
+			slices.ContainsFunc(result, func(c query.Column) bool { return c.Name == column && j.makesText(c) })
 		for _, in := range j.inputs {
 			has := parquet.FieldIndex(in.Schema.Columns.Root(), column) >= 0
 			if option.IsUnion() {

@@ -61,7 +61,7 @@ func (j *Queries) describeResult(last *step) (r schemas.Result) {
 		if slices.ContainsFunc(from, func(o query.Origin) bool { return len(j.untypedIn(o)) > 0 }) {
 			r.Untyped = append(r.Untyped, c.Name)
 		}
-		if slices.ContainsFunc(from, func(o query.Origin) bool { return given.Names(o.Path[0]) }) {
+		if j.makesText(c) || slices.ContainsFunc(from, func(o query.Origin) bool { return given.Names(o.Path[0]) }) {
 			r.Given = append(r.Given, c.Name)
 		}
 	}
