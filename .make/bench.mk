@@ -97,11 +97,15 @@ bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to t
 bench-bounded: build tool-duckdb bench/.venv/.installed ## Compare queries on TPC-H at scale 10 with DuckDB under the same limit: ARGS='--memory 1GiB'
 	bench/.venv/bin/python bench/bounded.py $(ARGS)
 
+.PHONY: bench-cluster-queries
+bench-cluster-queries: build tool-duckdb bench/.venv/.installed ## Compare TPC-H at scale 10 on three executors with Spark; needs Java
+	bench/.venv/bin/python bench/clusterqueries.py $(ARGS)
+
 # The queries of these two are those of a checkout of github.com/duckdb/duckdb in the directory DUCKDB.
 .PHONY: bench-tpcds check-duckdb-tests duckdb-checkout
 duckdb-checkout:
 	@[[ -d '$(DUCKDB)/extension/tpcds' ]] || { echo 'give DUCKDB=DIR, a checkout of github.com/duckdb/duckdb' >&2; exit 1; }
-bench-tpcds: duckdb-checkout build tool-duckdb bench/.venv/.installed ## Compare the answers to the 99 queries of TPC-DS, divided, with DuckDB's: DUCKDB=DIR; needs Maven
+bench-tpcds: duckdb-checkout build tool-duckdb bench/.venv/.installed ## Compare the answers to the 99 queries of TPC-DS, whole and divided, with DuckDB's: DUCKDB=DIR; needs Maven
 	SLUICE_TPCDS=$(abspath $(DUCKDB)) go test -count=1 -run TestTPCDS -v ./plan/query
 	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/tpcds.py bin/sluice $(DUCKDB) bench/data $(ARGS)
 check-duckdb-tests: duckdb-checkout build tool-duckdb bench/.venv/.installed ## Compare the queries in DuckDB's own tests, divided, with DuckDB: DUCKDB=DIR

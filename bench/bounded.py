@@ -2,6 +2,9 @@
 
 The suite `tpch` has the 22 queries of TPC-H. The suite `hard` has queries on its tables that keep much in memory for
 millions of groups. Each answer is compared with DuckDB's, which gets no limit if it fails with one.
+
+Each program runs a query twice in a row, and the faster run counts. On a virtual machine, the first process that touches
+free memory pays for it, and the next one does not; a single pair would favour whichever comes second.
 """
 
 from __future__ import annotations
@@ -11,6 +14,7 @@ import os
 import re
 import shutil
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import duckdb
@@ -19,16 +23,16 @@ import tpch
 from measure import ProcessFailed, Span, Usage, run_process
 
 TIMEOUT = 1800
-# Four fifths of the join's rows have one key.
-SKEWED = "(SELECT CASE WHEN l_orderkey % 5 > 0 THEN 1 ELSE l_orderkey END AS k, l_comment FROM lineitem)"
+# Four fifths of the orders have one key, which has a single line.
+SKEWED = "(SELECT CASE WHEN o_orderkey % 5 > 0 THEN 2 ELSE o_orderkey END AS k, o_comment, o_clerk FROM orders)"
 HARD = {
     "lists": "SELECT l_orderkey, list(l_partkey ORDER BY l_linenumber) AS parts FROM lineitem GROUP BY l_orderkey",
     "texts": "SELECT o_custkey, string_agg(o_comment, ';' ORDER BY o_orderkey) AS notes FROM orders GROUP BY o_custkey",
     "percentiles": "SELECT l_orderkey, quantile_cont(l_extendedprice, 0.95) AS p95 FROM lineitem GROUP BY l_orderkey",
-    "window": "SELECT o_orderkey, list(o_comment) OVER (PARTITION BY o_custkey ORDER BY o_orderkey ROWS 2 PRECEDING) "
-    "AS notes, median(o_totalprice) OVER (PARTITION BY o_custkey) AS usual FROM orders",
-    "skewed join": f"SELECT o_custkey, sum(length(l_comment)) AS letters, count(*) AS n FROM {SKEWED} "
-    "JOIN orders ON k = o_orderkey GROUP BY o_custkey",
+    "window": "SELECT l_orderkey, l_linenumber FROM lineitem "
+    "QUALIFY l_extendedprice > 3 * median(l_extendedprice) OVER (PARTITION BY l_orderkey)",
+    "skewed join": "SELECT l_shipmode, max(o_comment || l_comment) AS note, max(o_clerk) AS clerk, count(*) AS n "
+    f"FROM {SKEWED} JOIN lineitem ON k = l_orderkey GROUP BY l_shipmode",
 }
 
 
@@ -43,9 +47,25 @@ def measured(command: list[str], work: Path) -> Usage | None:
     return Usage(usage.wall, usage.cpu, max(usage.rss, span.usage.rss))
 
 
+def fastest(runs: int, run: Callable[..., Usage | None], *arguments: object) -> Usage | None:
+    """Returns the fastest of some runs, with the highest peak of all; None if one fails."""
+    usages = []
+    for _ in range(runs):
+        if not (usage := run(*arguments)):
+            return None
+        usages.append(usage)
+    best = min(usages, key=lambda usage: usage.wall)
+    return Usage(best.wall, best.cpu, max(usage.rss for usage in usages))
+
+
+def tables_of(sql: str, every: dict[str, Path]) -> dict[str, Path]:
+    return {table: path for table, path in every.items() if re.search(rf"\b{table}\b", sql)}
+
+
 def run_sluice(o: argparse.Namespace, sql: str, tables: dict[str, Path], work: Path) -> Usage | None:
     inputs = [f"--input={name}={path}" for name, path in tables.items()]
     limit = ["--memory-limit", o.memory] if o.memory else []
+    shutil.rmtree(work / "sluice", ignore_errors=True)
     return measured([o.sluice, "query", sql, *inputs, *limit, "--threads", str(o.threads), "--out", str(work / "sluice"),
                      "--temp-dir", str(work / "scratch"), "--duckdb", o.duckdb], work)
 
@@ -84,6 +104,7 @@ def main() -> None:
     parser.add_argument("--suite", choices=["tpch", "hard"], default="tpch")
     parser.add_argument("--memory", default="", help="such as 1GiB; by default each program has its own limit")
     parser.add_argument("--threads", type=int, default=os.cpu_count())
+    parser.add_argument("--runs", type=int, default=2, help="of each program and query")
     parser.add_argument("--only", nargs="+", metavar="QUERY")
     o = parser.parse_args()
     data = o.data.resolve()
@@ -93,10 +114,11 @@ def main() -> None:
     pairs, wrong = [], []
     for name in o.only or queries:
         sql = queries[name]
-        tables = {table: path for table, path in every.items() if re.search(rf"\b{table}\b", sql)}
+        tables = tables_of(sql, every)
         shutil.rmtree(work, ignore_errors=True)
         work.mkdir()
-        ours, theirs = run_sluice(o, sql, tables, work), run_duckdb(o, sql, tables, work, o.memory)
+        ours = fastest(o.runs, run_sluice, o, sql, tables, work)
+        theirs = fastest(o.runs, run_duckdb, o, sql, tables, work, o.memory)
         print(f"| {name} | {cells(ours)} | {cells(theirs)} |", flush=True)
         if ours and theirs:
             pairs.append((ours, theirs))

@@ -163,10 +163,10 @@ def measured() -> Iterator[None]:
     sys.stdin.read()
 
 
-def spark_write(job: Plan, tables: dict[str, str], write: Callable[[Any, dict[str, Any]], None],
-                master: str | None = None) -> None:
-    """Calls write(session, tables) with DataFrames of the tables' files. The start of the JVM is not measured, nor the
-    first read of the footers: a Spark cluster is there before the job."""
+SPARK_CLUSTER = "local-cluster[3,1,2048]"
+
+
+def spark_session(job: Plan, master: str | None) -> Any:
     import pyspark
     from pyspark.sql import SparkSession
 
@@ -188,6 +188,14 @@ def spark_write(job: Plan, tables: dict[str, str], write: Callable[[Any, dict[st
         .getOrCreate()
     )
     session.sparkContext.setLogLevel("ERROR")
+    return session
+
+
+def spark_write(job: Plan, tables: dict[str, str], write: Callable[[Any, dict[str, Any]], None],
+                master: str | None = None) -> None:
+    """Calls write(session, tables) with DataFrames of the tables' files. The start of the JVM is not measured, nor the
+    first read of the footers: a Spark cluster is there before the job."""
+    session = spark_session(job, master)
     session.read.parquet(job["source"]).limit(1).collect()
     with measured():
         write(session, {name: session.read.parquet(path) for name, path in tables.items()})
@@ -203,12 +211,12 @@ def spark_rebalance(job: Plan, master: str | None = None) -> None:
 
 
 def spark_cluster(job: Plan) -> None:
-    spark_rebalance(job, "local-cluster[3,1,2048]")
+    spark_rebalance(job, SPARK_CLUSTER)
 
 
 def spark_hash(job: Plan) -> None:
     spark_write(job, {"rows": job["source"]}, lambda _session, tables:
-                tables["rows"].repartition(job["buckets"], job["key"]).write.parquet(job["out"]), "local-cluster[3,1,2048]")
+                tables["rows"].repartition(job["buckets"], job["key"]).write.parquet(job["out"]), SPARK_CLUSTER)
 
 
 def spark_query(job: Plan) -> None:

@@ -26,8 +26,9 @@ class Refused(Exception):
     """The program did not answer the query; the text is its message."""
 
 
-def run_sluice(sluice: str, sql: str, tables: dict[str, Path], out: Path, seconds: float = 300) -> Answer:
-    """Returns the answer of `sluice query`. Each stage that reads a shuffle has TASKS tasks, if the query can be divided."""
+def run_sluice(sluice: str, sql: str, tables: dict[str, Path], out: Path, seconds: float = 300,
+               divide: bool = True) -> Answer:
+    """Returns the answer of `sluice query`. With divide, each stage that reads a shuffle has TASKS tasks, if it can."""
     inputs = [flag for name, path in tables.items() for flag in ("--input", f"{name}={path}")]
     receipt = out.with_suffix(".json")
     command: list[str | Path] = [
@@ -43,8 +44,7 @@ def run_sluice(sluice: str, sql: str, tables: dict[str, Path], out: Path, second
         "none",
         "--receipt",
         receipt,
-        "-n",
-        str(TASKS),
+        *(["-n", str(TASKS)] if divide else []),
     ]
     try:
         run = subprocess.run(
@@ -53,7 +53,7 @@ def run_sluice(sluice: str, sql: str, tables: dict[str, Path], out: Path, second
             capture_output=True,
             text=True,
             timeout=seconds,
-            env={**os.environ, "SLUICE_TEST_TASK_SIZE": "1"},
+            env={**os.environ, "SLUICE_TEST_TASK_SIZE": "1"} if divide else None,
         )
     except subprocess.TimeoutExpired as e:
         raise Refused(f"no end after {seconds} s") from e

@@ -1,4 +1,4 @@
-"""Runs the 99 queries of TPC-DS with `sluice query`, in several tasks, and checks the answers against DuckDB alone.
+"""Runs the 99 queries of TPC-DS with `sluice query`, whole and divided, and checks the answers against DuckDB alone.
 
 usage: python bench/tpcds.py SLUICE DUCKDB DIR [SCALE [QUERY...]]
 
@@ -6,6 +6,7 @@ DUCKDB is a checkout of duckdb/duckdb, which contains the queries. The data is m
 default, by the generator io.trino.tpcds, for which Maven and Java are needed.
 """
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -61,6 +62,12 @@ def make(directory: Path, checkout: Path, scale: str) -> dict[str, Path]:
     return {path.parent.name: path.parent for path in sorted(directory.glob("*/0.parquet"))}
 
 
+def table_names(sql: str) -> set[str]:
+    """Asks the parser, since a query can have aliases with the names of other tables."""
+    [(tree,)] = duckdb.execute("SELECT json_serialize_sql(?)", [sql]).fetchall()
+    return {name.lower() for name in re.findall(r'"table_name":"(\w+)"', tree)}
+
+
 def main() -> None:
     sluice, checkout, directory, *rest = sys.argv[1:]
     scale, only = (rest or ["0.01"])[0], rest[1:]
@@ -69,21 +76,21 @@ def main() -> None:
     connection = duckdb.connect(config={"threads": 2})
     for name, path in tables.items():
         connection.execute(f"CREATE VIEW {name} AS FROM read_parquet('{path}/*.parquet')")
-    schemas = duckdb.connect()  # finds the tables of a query, which can have aliases with the names of others
-    for file in (Path(checkout) / "extension/tpcds/dsdgen/schema").glob("*.sql"):
-        schemas.execute(file.read_text())
     equal, wrong = 0, []
     print(f"scale factor {scale}\n\n| query | tasks | rows | answer |\n|---:|---:|---:|---|")
     for file in sorted((Path(checkout) / "extension/tpcds/dsdgen/queries").glob("*.sql")):
         if only and file.stem not in only:
             continue
         sql = file.read_text().strip().rstrip(";")
-        used = {name: tables[name] for name in sorted(schemas.get_table_names(sql)) if name in tables}
+        used = {name: tables[name] for name in sorted(table_names(sql)) if name in tables}
         want = run_duckdb(connection, sql, root / "want.parquet")
         try:
-            got = run_sluice(sluice, sql, used, root / "out")
-            result = "equal" if same(got.rows, want) else f"other rows: {got.rows[:2]}, want {want[:2]}"
-            tasks = got.tasks
+            for divide in (False, True):
+                got = run_sluice(sluice, sql, used, root / "out", divide=divide)
+                result = "equal" if same(got.rows, want) else f"other rows: {got.rows[:2]}, want {want[:2]}"
+                tasks = got.tasks
+                if result != "equal":
+                    break
         except Refused as e:
             result, tasks = str(e).replace("\n", " "), 0
         print(f"| {file.stem} | {tasks} | {len(want)} | {result} |", flush=True)
