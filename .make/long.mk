@@ -129,11 +129,16 @@ CHECKS ?= 5000
 properties: tool-duckdb ## Run every property test with CHECKS (5000) random values: an hour
 	go test -count=1 -timeout 3h -run . $(or $(PACKAGES),$(sort $(addprefix ./,$(dir $(shell git grep --no-index --exclude-standard -l '"pgregory.net/rapid"$$' -- '*_test.go'))))) -rapid.checks=$(CHECKS)
 
-QUERIES ?= 5000
-
 .PHONY: random-queries
+random-queries: QUERIES = 5000
 random-queries: tool-duckdb ## Compare QUERIES (5000) random queries, divided, with DuckDB's answers: a quarter of an hour
 	go test -count=1 -timeout 3h -run TestRandomQueries -v ./plan/query -queries $(QUERIES) -seed $(SEED)
+
+.PHONY: drawn-queries
+drawn-queries: QUERIES = 500
+drawn-queries: build tool-duckdb ## Run QUERIES (500) random queries on a cluster whose tasks halve and whose executors are killed
+	$(IN_E2E) SLUICE_TEST_PARTS=e2e && \
+	  go test -count=1 -timeout 3h -run TestDrawnQueries -v . -queries $(QUERIES) -query-seed $(SEED)
 
 FUZZTIME ?= 2000x
 

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/testpart"
+	"github.com/sluice-engine/sluice/plan/query/drawnsql"
 )
 
 const (
@@ -131,17 +132,17 @@ func (b *bench) compareAll(seed, n uint64) {
 	setup := "CREATE SCHEMA data"
 	for _, name := range []string{"a", "b", "c"} {
 		path := filepath.Join(b.dir, name+".parquet")
-		rows := (&randomQuery{Rand: source}).table()
+		rows := (&drawnsql.Drawer{Rand: source}).Table()
 		b.tables = append(b.tables, Table{Name: name, Schema: path, Rows: 1})
 		b.rows[name] = "FROM data." + name
 		setup += "; CREATE TABLE data." + name + " AS " + rows + "; COPY data." + name + " TO " + duckdb.Literal(path)
 	}
 	b.setup = []string{setup}
 	for tries := 5 * n; n > 0 && tries > 0; tries-- {
-		r := &randomQuery{Rand: source}
-		draw := r.nested
+		r := &drawnsql.Drawer{Rand: source}
+		draw := r.Nested
 		if b.onlyRouted {
-			draw = r.keyed
+			draw = r.Keyed
 		}
 		sql := draw()
 		accepted, err := b.compare(r, sql)
@@ -197,7 +198,7 @@ func (b *bench) analyse(s Stage, tables []Table, o Options) (*Division, error) {
 
 // compare returns an error if a way to compute a query gives another answer than DuckDB. accepted is false if DuckDB
 // has no answer, or if the query does not count.
-func (b *bench) compare(r *randomQuery, sql string) (accepted bool, err error) {
+func (b *bench) compare(r *drawnsql.Drawer, sql string) (accepted bool, err error) {
 	c := b.counts
 	defer b.removeFiles()
 	tables := slices.Clone(b.tables)
@@ -206,7 +207,7 @@ func (b *bench) compare(r *randomQuery, sql string) (accepted bool, err error) {
 		tables[i].Bytes = 1 << r.IntN(12)
 		all = append(all, Use{Name: tables[i].Name, Columns: []string{"*"}, Whole: true})
 	}
-	want, err := b.answer(b.task(all, sql, 0), r.collated)
+	want, err := b.answer(b.task(all, sql, 0), r.Collated)
 	if err != nil {
 		b.t.Logf("DuckDB refuses %s: %v", sql, err)
 		c.refused.Add(1)
@@ -221,9 +222,9 @@ func (b *bench) compare(r *randomQuery, sql string) (accepted bool, err error) {
 	if err != nil {
 		return true, fmt.Errorf("%w\n%s", err, j.log.String())
 	}
-	ordered := strings.Contains(d.Last, " ORDER BY ") && r.ordered
+	ordered := strings.Contains(d.Last, " ORDER BY ") && r.Ordered
 	for _, way := range ways {
-		got, err := b.answer(way, r.collated)
+		got, err := b.answer(way, r.Collated)
 		if err != nil {
 			return true, fmt.Errorf("%w\n%s", err, j.log.String())
 		}
@@ -316,11 +317,11 @@ func (b *bench) task(tables []Use, sql string, n int) string {
 
 // tasks returns a statement for the rows of all tasks.
 func (j *randomJob) tasks(tables []Use, sql string) (_ string, err error) {
-	if finer := Finer(tables); finer != nil && !j.random.rarely(4) {
+	if finer := Finer(tables); finer != nil && !j.random.Rarely(4) {
 		tables = finer
 	}
 	if i := slices.IndexFunc(tables, func(u Use) bool { return u.Key != nil }); i >= 0 {
-		if tables[i].Key.Routed || !j.random.rarely(4) {
+		if tables[i].Key.Routed || !j.random.Rarely(4) {
 			if tables, sql, err = j.route(tables, sql); err != nil {
 				return "", err
 			}
@@ -409,7 +410,7 @@ type randomJob struct {
 	options         Options
 	divided, merged bool            // some step is
 	routed          map[string]bool // waysOfRouting
-	random          *randomQuery
+	random          *drawnsql.Drawer
 	log             strings.Builder
 }
 
@@ -420,7 +421,7 @@ func (j *randomJob) divisions(s Stage, tables []Table) (*Division, []string, err
 		return nil, nil, err
 	}
 	fmt.Fprintf(&j.log, "stage %s\n%s\n", s.Name, describe(d))
-	if d.Stages != nil && (d.One != "" || j.random.rarely(2)) {
+	if d.Stages != nil && (d.One != "" || j.random.Rarely(2)) {
 		ways, err := j.stages(d.Stages, tables)
 		return d, ways, err
 	}

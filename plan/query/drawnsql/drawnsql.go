@@ -1,4 +1,5 @@
-package query
+// Package drawnsql makes random tables and queries for tests. The tables are called a, b and c.
+package drawnsql
 
 import (
 	"cmp"
@@ -8,23 +9,23 @@ import (
 	"strings"
 )
 
-// randomQuery makes tables and queries from a seed. A query has one right answer: it leaves no choice among rows, and
+// Drawer makes tables, or one query, from a seed. A query has one right answer: it leaves no choice among rows, and
 // fractions are multiples of 1/4, so that the order in which they are added does not matter.
-type randomQuery struct {
+type Drawer struct {
 	*rand.Rand
 	names    int
-	collated bool // the query compares texts without case
-	ordered  bool // it ends with an ORDER BY of all columns
+	Collated bool // the query compares texts without case
+	Ordered  bool // it ends with an ORDER BY of all columns
 }
 
-func (r *randomQuery) one(list ...string) string { return list[r.IntN(len(list))] }
+func (r *Drawer) one(list ...string) string { return list[r.IntN(len(list))] }
 
-// rarely is true in one of n calls.
-func (r *randomQuery) rarely(n int) bool { return r.IntN(n) == 0 }
+// Rarely is true in one of n calls.
+func (r *Drawer) Rarely(n int) bool { return r.IntN(n) == 0 }
 
-// table returns a statement for rows whose columns have few values, with nulls, and one value that is more frequent
+// Table returns a statement for rows whose columns have few values, with nulls, and one value that is more frequent
 // than others.
-func (r *randomQuery) table() string {
+func (r *Drawer) Table() string {
 	values := 2 + r.IntN(9)
 	column := func(kind string) string {
 		nulls := []int{0, 15, 15, 15, 70}[r.IntN(5)] // of 100 rows
@@ -32,7 +33,7 @@ func (r *randomQuery) table() string {
 			"ELSE hash(i, %d) %% %d END::%s", r.IntN(99), nulls, r.IntN(99), r.IntN(99), values, kind)
 	}
 	rows := r.IntN(40)
-	if r.rarely(15) {
+	if r.Rarely(15) {
 		rows = 0
 	}
 	return fmt.Sprintf("SELECT %s AS k, if(i %% 3 = 0, 'G', 'g') || %s AS g, %s AS h, "+
@@ -42,12 +43,12 @@ func (r *randomQuery) table() string {
 }
 
 // source returns a FROM clause, and the names by which its columns start.
-func (r *randomQuery) source(depth int) (from string, tables []string) {
+func (r *Drawer) source(depth int) (from string, tables []string) {
 	r.names++
 	alias := "t" + strconv.Itoa(r.names)
 	switch n := r.IntN(10); {
-	case r.rarely(30):
-		r.collated = true
+	case r.Rarely(30):
+		r.Collated = true
 		return "(SELECT k, g COLLATE NOCASE AS g, h, v, d FROM " + r.one("a", "b", "c") + ") " + alias, []string{alias}
 	case depth == 0 || n < 4:
 		return r.one("a", "b", "c") + " " + alias, []string{alias}
@@ -64,7 +65,7 @@ func (r *randomQuery) source(depth int) (from string, tables []string) {
 }
 
 // join is source for a join of two sources.
-func (r *randomQuery) join(depth int) (string, []string) {
+func (r *Drawer) join(depth int) (string, []string) {
 	left, tables := r.source(depth)
 	right, others := r.source(depth)
 	condition := r.compare(tables, others, r.one("=", "=", "=", "IS NOT DISTINCT FROM"))
@@ -83,19 +84,19 @@ func (r *randomQuery) join(depth int) (string, []string) {
 }
 
 // column returns a column of one of the tables.
-func (r *randomQuery) column(tables []string, names ...string) string {
+func (r *Drawer) column(tables []string, names ...string) string {
 	return r.one(tables...) + "." + r.one(names...)
 }
 
 // spelled returns a column in an expression, with or without its table.
-func (r *randomQuery) spelled(tables []string, names ...string) string {
-	if len(tables) == 1 && r.rarely(2) {
+func (r *Drawer) spelled(tables []string, names ...string) string {
+	if len(tables) == 1 && r.Rarely(2) {
 		return r.one(names...)
 	}
 	return r.column(tables, names...)
 }
 
-func (r *randomQuery) compare(left, right []string, operator string) string {
+func (r *Drawer) compare(left, right []string, operator string) string {
 	l, o := r.key(r.one(left...), r.one(right...))
 	return l + " " + operator + " " + o
 }
@@ -110,19 +111,19 @@ var comparables = [][2]string{
 }
 
 // key returns two expressions that can be compared, on the columns of two tables. Half of them are computed.
-func (r *randomQuery) key(left, right string) (l, o string) {
+func (r *Drawer) key(left, right string) (l, o string) {
 	pair := [2]string{"@." + r.one("k", "k", "g", "h")}
-	if r.rarely(2) {
+	if r.Rarely(2) {
 		pair = comparables[r.IntN(len(comparables))]
 	}
 	pair[1] = cmp.Or(pair[1], pair[0])
-	if r.rarely(2) {
+	if r.Rarely(2) {
 		pair[0], pair[1] = pair[1], pair[0]
 	}
 	return "(" + strings.ReplaceAll(pair[0], "@", left) + ")", "(" + strings.ReplaceAll(pair[1], "@", right) + ")"
 }
 
-func (r *randomQuery) where(tables []string) string {
+func (r *Drawer) where(tables []string) string {
 	outer, inner := r.key(r.one(tables...), "s")
 	other := r.one("a", "b", "c")
 	in := func(rest string) string { return " IN (SELECT " + inner + " FROM " + other + " s" + rest + ")" }
@@ -152,8 +153,8 @@ func (r *randomQuery) where(tables []string) string {
 	return ""
 }
 
-// nested returns a query that can have others in it.
-func (r *randomQuery) nested() string {
+// Nested returns a query that can have others in it.
+func (r *Drawer) Nested() string {
 	switch r.IntN(20) {
 	case 0:
 		return "SELECT (SELECT count(*) FROM (" + r.query() + ")) AS a, (SELECT count(*) FROM (" + r.query() + ")) AS b"
@@ -167,44 +168,44 @@ func (r *randomQuery) nested() string {
 	case 4:
 		return "SELECT count(*) AS n, count(DISTINCT q) AS m FROM (" + r.query() + ") q"
 	case 5:
-		if inner := r.query(); !r.collated {
+		if inner := r.query(); !r.Collated {
 			return r.one("SELECT * FROM ", "SELECT list(q) AS l FROM ") + "(" + inner + " ORDER BY ALL) q LIMIT 3"
 		}
 	}
 	sql := r.query()
-	if r.rarely(3) && !r.collated {
-		r.ordered = true
+	if r.Rarely(3) && !r.Collated {
+		r.Ordered = true
 		sql += " ORDER BY ALL" + r.one("", " DESC", " NULLS FIRST") + r.one("", " LIMIT 4", " LIMIT 3 OFFSET 2")
 	}
 	return sql
 }
 
 // query returns a query without ORDER BY.
-func (r *randomQuery) query() string {
+func (r *Drawer) query() string {
 	from, tables := r.source([]int{0, 1, 1, 2}[r.IntN(4)])
 	return r.selectFrom(" FROM "+from+r.where(tables), tables)
 }
 
-// keyed returns a query that compares the rows of its tables in few ways, so that it often has one key.
-func (r *randomQuery) keyed() string {
+// Keyed returns a query that compares the rows of its tables in few ways, so that it often has one key.
+func (r *Drawer) Keyed() string {
 	from, tables := r.join(r.IntN(5) / 4)
 	where := ""
-	if r.rarely(3) {
+	if r.Rarely(3) {
 		from, tables = r.source(0)
 		for where == "" {
 			where = r.where(tables)
 		}
-	} else if r.rarely(6) {
+	} else if r.Rarely(6) {
 		where = r.where(tables)
 	}
-	if r.rarely(2) {
+	if r.Rarely(2) {
 		return "SELECT " + tables[0] + ", " + tables[len(tables)-1] + " AS other FROM " + from + where
 	}
 	return r.selectFrom(" FROM "+from+where, tables)
 }
 
 // selectFrom returns a query that ends with the clauses FROM and WHERE in from, or with groups of their rows.
-func (r *randomQuery) selectFrom(from string, tables []string) string {
+func (r *Drawer) selectFrom(from string, tables []string) string {
 	values := func() string { return r.value(tables) + " AS c0, " + r.value(tables) + " AS c1" }
 	switch r.IntN(16) {
 	case 5, 6, 7: // nothing needs the key after the joins
@@ -224,8 +225,8 @@ func (r *randomQuery) selectFrom(from string, tables []string) string {
 	case 3:
 		name := r.one("k", "g")
 		collate := ""
-		if name == "g" && r.rarely(4) {
-			r.collated = true
+		if name == "g" && r.Rarely(4) {
+			r.Collated = true
 			collate = " COLLATE NOCASE"
 		}
 		return "SELECT " + r.column(tables, name) + " AS c0, " + r.column(tables, "h") + " AS c1" + from + " " +
@@ -237,12 +238,12 @@ func (r *randomQuery) selectFrom(from string, tables []string) string {
 	return r.grouped(from, tables)
 }
 
-func (r *randomQuery) constant() string {
+func (r *Drawer) constant() string {
 	return r.one("'EU'", "'1'", "1", "2", "1 + 1", "NULL::INTEGER", "true", "current_date", "DATE '2026-01-01'")
 }
 
 // value returns an expression on the columns of a row.
-func (r *randomQuery) value(tables []string) string {
+func (r *Drawer) value(tables []string) string {
 	number, text := r.spelled(tables, "k", "h"), r.spelled(tables, "g")
 	switch n := r.IntN(20); {
 	case n < 11:
@@ -253,8 +254,8 @@ func (r *randomQuery) value(tables []string) string {
 			"DATE '2026-01-01' + "+number+"::INTEGER", "["+number+", 1][1]")
 	case n < 18:
 		return r.constant()
-	case r.rarely(4):
-		r.collated = true
+	case r.Rarely(4):
+		r.Collated = true
 		return text + " COLLATE NOCASE"
 	}
 	return r.one("to_days("+number+"::INTEGER)", "("+number+", 1)", "{'x': "+number+"}", "["+number+"]",
@@ -262,9 +263,9 @@ func (r *randomQuery) value(tables []string) string {
 }
 
 // aggregate returns a call of an aggregate.
-func (r *randomQuery) aggregate(tables []string) string {
+func (r *Drawer) aggregate(tables []string) string {
 	of := func(names ...string) string { return r.spelled(tables, names...) }
-	if r.rarely(6) { // these cannot be merged
+	if r.Rarely(6) { // these cannot be merged
 		k := of("k")
 		return r.one("median("+of("h")+")", "median("+of("d")+")", "sum(DISTINCT "+k+")", "list("+k+" ORDER BY "+k+")",
 			"wavg("+of("h")+", "+k+" + 1)", "bit_or("+k+")")
@@ -275,9 +276,9 @@ func (r *randomQuery) aggregate(tables []string) string {
 }
 
 // wrap returns an expression on a value and an aggregate.
-func (r *randomQuery) wrap(value, aggregate string) string {
+func (r *Drawer) wrap(value, aggregate string) string {
 	text := "(" + value + ")::VARCHAR"
-	if !r.rarely(4) {
+	if !r.Rarely(4) {
 		return r.one("coalesce("+text+", 'all')", "concat("+text+", ':', "+aggregate+")", "("+value+") IS NULL",
 			"CASE WHEN ("+aggregate+") IS NOT NULL THEN "+value+" END", "{'x': "+value+", 'y': "+aggregate+"}",
 			"["+text+", ("+aggregate+")::VARCHAR]", "json_object('x', "+value+", 'y', "+aggregate+")::VARCHAR",
@@ -294,7 +295,7 @@ func (r *randomQuery) wrap(value, aggregate string) string {
 }
 
 // grouped returns a query with GROUP BY.
-func (r *randomQuery) grouped(from string, tables []string) string {
+func (r *Drawer) grouped(from string, tables []string) string {
 	var list, values, by []string
 	for i := range 1 + r.IntN(5)/2 {
 		value := r.value(tables)
@@ -303,14 +304,14 @@ func (r *randomQuery) grouped(from string, tables []string) string {
 		if _, err := strconv.Atoi(value); err == nil || value[0] == '\'' || value == "true" {
 			group = name // GROUP BY reads a constant as a position
 		}
-		if i == 0 && group != name && r.rarely(6) {
+		if i == 0 && group != name && r.Rarely(6) {
 			name = r.one("k", "g", "h", "user")
 		}
 		list = append(list, value+" AS "+name)
 		values, by = append(values, value), append(by, group)
 	}
 	value := r.one(values...)
-	if len(tables) == 1 && r.rarely(5) {
+	if len(tables) == 1 && r.Rarely(5) {
 		value = strings.ReplaceAll(value, tables[0]+".", "")
 	}
 	list = append(list, r.aggregate(tables)+" AS x0")
@@ -319,22 +320,22 @@ func (r *randomQuery) grouped(from string, tables []string) string {
 	switch {
 	case kind < 3:
 		groups = r.one("ROLLUP ("+groups+")", "CUBE ("+groups+")", "GROUPING SETS (("+groups+"), ("+by[0]+"), ())")
-		if by[0] == values[0] && r.rarely(2) {
+		if by[0] == values[0] && r.Rarely(2) {
 			list = append(list, "GROUPING("+by[0]+") AS x3")
 		}
 	case kind < 4:
 		groups = "ALL"
 		value = "1"
 	}
-	if r.rarely(2) {
+	if r.Rarely(2) {
 		list = append(list, r.one(r.wrap(value, r.aggregate(tables)), r.wrap(value, "count(*)"), "x0 IS NULL")+" AS x1")
 	}
 	rest := ""
-	if r.rarely(3) {
+	if r.Rarely(3) {
 		rest = " HAVING " + r.one("count(*) > 1", "x0 IS NOT NULL", "("+value+") IS NOT NULL",
 			"count(*) * 9 > (SELECT count(*) FROM "+r.one("a", "b", "c")+")")
 	}
-	if groups != "ALL" && r.rarely(4) {
+	if groups != "ALL" && r.Rarely(4) {
 		list = append(list, r.one("sum(count(*)) OVER ()", "rank() OVER (ORDER BY count(*))",
 			"sum(count(*)) OVER (PARTITION BY "+value+" ORDER BY max("+r.column(tables, "d")+"))")+" AS x2")
 		rest += r.one("", "", " QUALIFY x2 > 1")
