@@ -163,18 +163,22 @@ func (r *attempt) splitTable(ctx context.Context, set *tableSet, conf *model.Job
 	return r.written(own, rows)
 }
 
-// Sizes of the files of tables. DuckDB reads one row group with each thread. The operators multiply the size of a file
-// with its number of rows, so it has a limit.
+// Sizes of the files of tables. DuckDB reads one row group with each thread, and an ordered list over one with two
+// million rows has spilled gigabytes. The operators multiply the size of a file with its number of rows, so it has a limit.
 const (
 	tableGroupBytes = 8 << 20
-	tableFileBytes  = 64 << 30
+	tableGroupRows  = largeGroup
+	// minTableGroupBytes keeps the footer small if rows take less room than was estimated.
+	minTableGroupBytes = 256 << 10
+	tableFileBytes     = 64 << 30
 )
 
 // tableConf changes a configuration so that an operator writes one file with all rows below dir.
 func (r *attempt) tableConf(conf model.JobConf, dir string) (model.JobConf, error) {
-	if conf.RowGroupBytes > tableGroupBytes {
-		conf.PieceRows = max(conf.PieceRows*tableGroupBytes/conf.RowGroupBytes, 1)
-		conf.RowGroupBytes = tableGroupBytes
+	most := min(max(tableGroupRows*conf.PieceBytes()/max(conf.PieceRows, 1), minTableGroupBytes), tableGroupBytes)
+	if conf.RowGroupBytes > most {
+		conf.PieceRows = max(conf.PieceRows*most/conf.RowGroupBytes, 1)
+		conf.RowGroupBytes = most
 	}
 	conf.TargetFileBytes = tableFileBytes
 	conf.Partitioning = model.Partitioning{Kind: model.PartitionNone}
