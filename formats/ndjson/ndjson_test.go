@@ -77,6 +77,7 @@ func TestForms(t *testing.T) {
 		{"unread columns", `{"a":"x","b":1}` + "\n" + `{"b":2}`, Options{Unread: []bool{true, false}},
 			"a int not null, b int", []string{"-|1", "-|2"}},
 		{"nothing", "", Options{}, "a int", nil},
+		{"null", "{\"a\":1}\nnull\n{\"a\":2}", Options{}, "a int, b int", []string{"1|-", "-|-", "2|-"}},
 		{"formats", `{"a":"31.12.2024"}`, Options{DateFormat: "dd.MM.yyyy"}, "a date", []string{"2024-12-31"}},
 		{"void", `{"a":null}`, Options{}, "a void", []string{"-"}},
 		{"uuid", `{"a":"6BA7B810-9dad-11d1-80b4-00c04fd430c8"}`, Options{}, "a uuid",

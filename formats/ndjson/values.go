@@ -1,6 +1,7 @@
 package ndjson
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // parser reads objects into the builders of nodes.
@@ -38,6 +40,9 @@ func (p *parser) row(root *node) error {
 		raw, err := p.skip()
 		if err != nil {
 			return err
+		}
+		if k == isNull && root.Nullable && cmp.Or(p.set.OnBad, model.BadRecordFail) == model.BadRecordFail {
+			return p.end() // a row of nulls, as for DuckDB and Spark; Debezium sends one after each delete
 		}
 		return p.misfit(root, raw, "is no object: every line must be one")
 	}
