@@ -122,6 +122,9 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 			j.Splits = []model.Split{{}} // one task, which reads nothing
 		}
 	}
+	if p.Job.IsStaged && len(j.Splits) == 0 && j.Conf.KeepsSchema(&j.Conf.Partitioning) {
+		j.Splits = []model.Split{{}} // an empty result leaves the same file as one that is not staged
+	}
 	if err := placeEmptyFile(j, listed.Old); err != nil {
 		return err
 	}

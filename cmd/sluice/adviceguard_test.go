@@ -27,6 +27,7 @@ var notAdvice = []string{
 	"needs an INPUT and the FILE", "use this flag with `sluice repartition", "a table cannot be a single file",
 	"write directories without --single-file", "convert writes all rows to one file",
 	// another command has the feature
+	"the query is not a SELECT statement",
 	"`sluice convert` writes all rows to a file", "use `sluice query` for that",
 	"or use `sluice query`", "`sluice query` reads the parts of lists",
 	"it is for a single file: use `sluice convert`", "by a condition, use `sluice delete --where`",

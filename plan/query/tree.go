@@ -199,7 +199,8 @@ type statement struct {
 	query queryNode // a part of root
 }
 
-var errNoSelect = errors.New("the query is not a SELECT statement, and only these can run on a dataset")
+var errNoSelect = errors.New("the query is not a SELECT statement: to change rows, select their new values with " +
+	"--mode upsert --unique-by KEY, or use sluice delete")
 
 // parseStatement reads the result of json_serialize_sql for the text sql.
 func parseStatement(tree string, sql string) (*statement, error) {

@@ -8,12 +8,14 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // This file shows package contract which columns a job names, and which ones each of its files has.
@@ -135,4 +137,32 @@ func Lacking(in *footers.Input, n contract.Needs) *LackingError {
 		return nil
 	}
 	return e
+}
+
+// LackingAlsoInJSON is Lacking, and also reads JSON files until each has shown the columns.
+func (s *Survey) LackingAlsoInJSON(ctx context.Context, fsys vfs.FS, n contract.Needs) (*LackingError, error) {
+	in := s.Schema.Input
+	if !isJSON(in) || len(n.Columns) == 0 {
+		return Lacking(in, n), nil
+	}
+	needed := lists.Of(n.Columns, func(c contract.Need) string { return c.Column })
+	failures := make([]error, len(in.Files))
+	err := parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
+		lacked, own, err := in.Lacked(ctx, footers.Options{FS: fsys, Job: &s.Job}, i, needed)
+		if own != nil { // it has rows
+			failures[i] = n.Check(in.Files[i].Path,
+				slices.Concat(lists.Without(needed, lacked), lists.Filter(hive.Names(in.Files[i].RelPath), n.Known.Has)))
+		}
+		return err
+	})
+	e := &LackingError{Files: map[string]error{}}
+	for i, failure := range slices.Backward(failures) {
+		if failure != nil {
+			e.error, e.Files[in.Files[i].Path] = failure, failure
+		}
+	}
+	if err != nil || e.error == nil {
+		return nil, err
+	}
+	return e, nil
 }

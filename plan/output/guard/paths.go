@@ -77,6 +77,9 @@ func OwnInputs(job *compiled.Job) error {
 	case job.Removes() && len(job.Exclude) > 0:
 		return model.Failf(model.ReasonUser, "exclude: the job replaces files of its input %s, so the rows of those that "+
 			"it leaves out would be lost: remove the option, or choose another --out", job.OwnInputs[0])
+	case job.Removes() && job.OnBadFile == model.BadFileSkip:
+		return model.Failf(model.ReasonUser, "on_bad_file: the job replaces files of its input %s, so those that it "+
+			"skips would be lost: remove the option and move them away, or choose another --out", job.OwnInputs[0])
 	}
 	return nil
 }

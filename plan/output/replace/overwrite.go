@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -85,7 +86,8 @@ func ownInput(s Findings) map[string]layout.OldFile {
 func queried(old []layout.OldFile) map[string]layout.OldFile {
 	read := map[string]layout.OldFile{}
 	for _, f := range old {
-		if _, isCompanion := filenames.ValuesOf(f.Path); publish.IsData(f) && !publish.IsSpared(f.Path) && !isCompanion {
+		isInput := publish.IsData(f) || commit.IsEmptyFile(f.Path)
+		if _, isCompanion := filenames.ValuesOf(f.Path); isInput && !publish.IsSpared(f.Path) && !isCompanion {
 			f.Fate = layout.Consumed
 			read[f.Path] = f
 		}

@@ -10,8 +10,10 @@ import (
 	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/plan/query"
 	"github.com/sluice-engine/sluice/plan/survey"
 )
 
@@ -34,6 +36,9 @@ func (j *Queries) checkNamedColumns(ctx context.Context) error {
 			}
 			needs.MergeSchema = needs.MergeSchema || stored.AddsColumns
 			earlier = j.feed.files.Schema.Feed.Names()
+			if err := j.checkErased(ctx, earlier); err != nil {
+				return err
+			}
 		}
 		if len(earlier) == 0 {
 			earlier = sharedColumns(in.Schema.Input)
@@ -50,6 +55,57 @@ func (j *Queries) checkNamedColumns(ctx context.Context) error {
 	return nil
 }
 
+// checkErased refuses the new files of an upsert that lack a column which the queries read, even through a *, and for
+// which earlier files have had values. Their rows would erase what is stored.
+func (j *Queries) checkErased(ctx context.Context, earlier contract.Header) error {
+	if j.job.Rule != compiled.NewestWins {
+		return nil
+	}
+	name := j.job.NewInput
+	in := j.inputs[name]
+	n := contract.Needs{Known: earlier, Replaces: true}
+	for _, column := range j.valuesRead(name) {
+		need, ok := j.need(name, column)
+		if ok && earlier.Has(column) && len(j.untypedIn(query.Origin{Table: name, Path: []string{column}})) == 0 {
+			n.Columns = append(n.Columns, need)
+		}
+	}
+	lacking, err := in.LackingAlsoInJSON(ctx, j.config.FS, n)
+	if lacking != nil {
+		return &lackingNewFiles{lacking}
+	}
+	return err
+}
+
+// need returns the need for a column of an input; false if the job states its type, or fills it itself.
+func (j *Queries) need(input, column string) (contract.Need, bool) {
+	columns := j.inputs[input].Schema.Columns
+	i := contract.Index(columns, column)
+	if i < 0 || j.job.GivenTypes().Names(column) || column == model.RescuedColumn || column == j.job.FileNameColumn {
+		return contract.Need{}, false
+	}
+	return contract.Need{Column: column, Use: contract.InQuery, Type: contract.TypeName(columns.Root().Field(i))}, true
+}
+
+// checkRescued refuses queries that would drop the bad text that the option on_bad_record keeps.
+func (j *Queries) checkRescued() error {
+	if j.job.OnBadRecord != model.BadRecordRescue {
+		return nil
+	}
+	var texts []string
+	for _, name := range slices.Sorted(maps.Keys(j.inputs)) {
+		if j.inputs[name].Schema.Input.IsText() && (j.feed == nil || name == j.feed.Input) {
+			texts = append(texts, name)
+		}
+	}
+	keeps := func(name string) bool { return slices.Contains(j.valuesRead(name), model.RescuedColumn) }
+	if len(texts) == 0 || slices.ContainsFunc(texts, keeps) {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "on_bad_record: the query does not read the column %s of %s, so the bad text would "+
+		"be lost: select it too, with --merge-schema if the output lacks it", model.RescuedColumn, texts[0])
+}
+
 // needsOf returns the columns of an input that the queries name, unless the job states their types. None of them counts
 // as new, because a query such as coalesce(status, state) expects either one.
 func (j *Queries) needsOf(input string) contract.Needs {
@@ -61,9 +117,8 @@ func (j *Queries) needsOf(input string) contract.Needs {
 			continue
 		}
 		n.Known = append(n.Known, name)
-		if !j.job.GivenTypes().Names(name) && name != model.RescuedColumn && name != j.job.FileNameColumn {
-			n.Columns = append(n.Columns,
-				contract.Need{Column: name, Use: contract.InQuery, Type: contract.TypeName(columns.Root().Field(i))})
+		if need, ok := j.need(input, name); ok {
+			n.Columns = append(n.Columns, need)
 		}
 	}
 	return n

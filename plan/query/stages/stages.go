@@ -151,6 +151,9 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 		j, err = lookAtFeed(ctx, c, job, out)
 	} else {
 		j, err = lookAtNeeded(ctx, c, job, out, nil, nil)
+		if isBindingError(err) && j != nil {
+			err = j.withUntyped(err)
+		}
 	}
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
@@ -230,7 +233,7 @@ func (j *Queries) fitResult(ctx context.Context) error {
 		return err
 	}
 	columns := j.columnsRead()
-	if err := errors.Join(j.refuseWideDecimals(), j.refuseOrderOfText(ctx)); err != nil {
+	if err := errors.Join(j.refuseWideDecimals(), j.refuseOrderOfText(ctx), j.checkRescued()); err != nil {
 		return err
 	}
 	if err := j.keepInstants(ctx, columns, last); err != nil {

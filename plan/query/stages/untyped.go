@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -105,14 +106,35 @@ func isBindingError(err error) bool {
 	return ok && refusal.Kind == "Binder"
 }
 
+// withUntyped adds the columns without a type that the queries may name to the reason why they could not be bound.
+func (j *Queries) withUntyped(refusal error) error {
+	var names []string
+	for _, input := range slices.Sorted(maps.Keys(j.inputs)) {
+		for _, name := range parquet.ColumnNames(j.inputs[input].Schema.Columns) {
+			if mentionsColumn(j.job.Stages, name) && len(j.untypedIn(query.Origin{Table: input, Path: []string{name}})) > 0 {
+				names = lists.AppendNew(names, name)
+			}
+		}
+	}
+	if len(names) == 0 {
+		return refusal
+	}
+	return model.Failf(model.ReasonUser, "%w\nno file has a value for %s, so the query reads text: if it needs another "+
+		"type, state it with --type COLUMN=TYPE", refusal, model.NameSome(names))
+}
+
+func mentionsColumn(stages []model.StageSpec, name string) bool {
+	return slices.ContainsFunc(stages, func(s model.StageSpec) bool {
+		return strings.Contains(strings.ToLower(s.SQL), strings.ToLower(name))
+	})
+}
+
 // guessTypes binds the queries of a job again, with the types that they need for the new files' leaves without a type.
 // refusal is why they could not be bound.
 func (f *feed) guessTypes(ctx context.Context, j *Queries, refusal error) (*Queries, error) {
 	var leaves []*schema.Column
 	for _, name := range parquet.ColumnNames(j.known.Schema.Columns) {
-		if slices.ContainsFunc(j.job.Stages, func(s model.StageSpec) bool {
-			return strings.Contains(strings.ToLower(s.SQL), strings.ToLower(name))
-		}) {
+		if mentionsColumn(j.job.Stages, name) {
 			leaves = append(leaves, j.untypedIn(query.Origin{Table: f.Input, Path: []string{name}})...)
 		}
 	}
