@@ -129,6 +129,13 @@ CHECKS ?= 5000
 properties: tool-duckdb ## Run every property test with CHECKS (5000) random values: an hour
 	go test -count=1 -timeout 3h -run . $(or $(PACKAGES),$(sort $(addprefix ./,$(dir $(shell git grep --no-index --exclude-standard -l '"pgregory.net/rapid"$$' -- '*_test.go'))))) -rapid.checks=$(CHECKS)
 
+JOBS ?= 300
+
+.PHONY: drawn-passes
+drawn-passes: build test-modules ## Run JOBS (300) drawn jobs in one pass and in several, and compare their files
+	$(IN_E2E) && go test -count=1 -timeout 3h -run TestPassesEqualOnePass -v . -pass-jobs $(JOBS) -pass-seed $(SEED) | \
+	  grep -Ev '^=== |^ +--- PASS'
+
 .PHONY: random-queries
 random-queries: QUERIES = 5000
 random-queries: tool-duckdb ## Compare QUERIES (5000) random queries, divided, with DuckDB's answers: a quarter of an hour
