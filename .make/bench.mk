@@ -65,7 +65,7 @@ bench-size: build ## Check 12 GB on three executors with 1 GiB each, one of them
 .PHONY: bench-large bench-huge
 bench-large: build tool-duckdb ## Check five jobs of 2 GB from bucket to bucket with 32 threads; needs 10 GB in BENCH_WORK
 	$(PYTHON3) bench/large.py --sluice $(BIN)/sluice --duckdb $(BIN)/duckdb $(call bench-flags,WORK) $(ARGS)
-bench-huge: build bench/.venv/.installed ## Check 26 GB from bucket to bucket on three executors with 256 MiB, one of them killed; needs 32 GB in BENCH_WORK
+bench-huge: build bench/.venv/.installed ## Check a hash of 26 GB with killed processes, and a sort of 10 GB, both larger than their disks; needs 32 GB in BENCH_WORK
 	bench/.venv/bin/python bench/huge.py --sluice $(BIN)/sluice $(call bench-flags,WORK) $(ARGS)
 
 .PHONY: bench-tables
