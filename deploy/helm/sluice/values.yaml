@@ -159,7 +159,7 @@ coordinator:
   # 1, 3 or 5. The number cannot change after the installation.
   replicas: 3
   # How long a job waits while there is no executor: nodes may have to start first.
-  # A job that does not fit into the scratch space waits as long for more executors, and then fails.
+  # A job that lacks scratch space even in passes waits as long for more executors, and then fails.
   executorTimeout: 10m
   # The names under which browsers open the page, such as that of an Ingress. `kubectl port-forward` needs none.
   # Setting a name also adds port 7402 to the Service.
@@ -198,6 +198,8 @@ executor:
   # An upgrade can change these values, even during jobs.
   scratch:
     # In Gi. An executor uses nine tenths of it, because Kubernetes evicts a pod that exceeds it.
+    # A job is fastest if all executors together have 1.25 times its input. With less, it reads the input in up to 16
+    # passes: a quarter of that space takes five. Queries need room for all of their shuffle data.
     size: 100Gi
     # How much of its node's disk a pod requests as ephemeral-storage. Default: 10Gi, or size if that is less.
     request: ""
