@@ -198,6 +198,9 @@ func (j *job) notePartitions(n int) {
 		return // its partitions were recorded before dropSizes removed the sizes
 	case st.Kind == model.TaskMap:
 		values, rows = j.sizesOf(n).Largest(p, model.MaxLargestPartitions)
+		if pass := j.passOf(n); pass != nil && pass.Share > 0 { // of the rows of all passes
+			rows = int64(float64(rows) / pass.Share)
+		}
 	case st.Kind == model.TaskDirect || j.runsProgram(n):
 		var written layout.Sizes
 		for i := range st.Tasks {

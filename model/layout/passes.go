@@ -59,8 +59,13 @@ func (r Room) Passes(outputs, collected int64) int64 {
 	if r.Bytes == 0 || outputs*int64(r.Copies)+TaskScratch(collected, r.Memory) <= r.Bytes {
 		return 1
 	}
-	each := int64(sort.Search(int(r.planned()), func(n int) bool { return r.cost(int64(n)+1, collected) > r.planned() }))
-	return max((outputs-1)/max(each, 1)+1, 2)
+	return max((outputs-1)/r.outputsOfPass(collected)+1, 2)
+}
+
+// outputsOfPass returns the most bytes of map outputs that a pass is planned for.
+func (r Room) outputsOfPass(collected int64) int64 {
+	tooLarge := func(n int) bool { return r.cost(int64(n)+1, collected) > r.planned() }
+	return max(int64(sort.Search(int(r.planned()), tooLarge)), 1)
 }
 
 // Least returns the space with which such map outputs take MaxPasses.
@@ -103,7 +108,17 @@ func PlanPasses(j *Job, outputs Figure, collected int64, r Room, oneProcess bool
 	if n == 1 || !j.Rereads {
 		return nil, ""
 	}
-	p = &PassPlan{Count: figure(n, outputs.Kind), BytesRead: figure(n*j.InputBytes, outputs.Kind), Room: r.Bytes}
+	count := n
+	if rule := &j.Conf.Partitioning; n <= MaxPasses && rule.Numbered() && len(rule.PartitionBy) == 0 {
+		// A pass ends between two partitions, unless it is smaller than one.
+		size, each := outputs.Value/int64(rule.N)+1, r.outputsOfPass(collected)
+		if whole := each / size; whole > 0 {
+			count = (int64(rule.N)-1)/whole + 1
+		} else {
+			count = int64(rule.N) * ((size-1)/each + 1)
+		}
+	}
+	p = &PassPlan{Count: figure(count, outputs.Kind), BytesRead: figure(count*j.InputBytes, outputs.Kind), Room: r.Bytes}
 	if n <= MaxPasses {
 		return p, ""
 	}
@@ -197,19 +212,19 @@ func (in *PassInput) NextPass() (model.Pass, PassSize) {
 			return at.Compare(&start) > 0
 		})
 		own := rest[:n].rows()
-		if !in.fits(rows+own, max(largest, own), all) {
-			if rows > 0 {
-				pass.To = start
-				break
-			}
-			if cut := in.cut(rest[:n], all); cut > 0 {
-				pass.To, pass.Cuts = rest[cut].At, true
-				rows = rest[:cut].rows()
-				largest = rows
-				break
-			}
+		cut := in.cut(rest[:n], all)
+		if cut > 0 {
+			own = rest[:cut].rows()
+		}
+		if rows > 0 && !in.fits(rows+own, max(largest, own), all) {
+			pass.To = start
+			break
 		}
 		rows, largest = rows+own, max(largest, own)
+		if cut > 0 {
+			pass.To, pass.Cuts = rest[cut].At, true
+			break
+		}
 		rest = rest[n:]
 	}
 	pass.Share = rows / max(all, 1)
@@ -224,12 +239,12 @@ func (in *PassInput) startOf(at *model.Position) model.Position {
 	return model.Position{Bucket: p.PartitionOf(at.Bucket) * uint32(max(p.Parts, 1)), Path: at.Path}
 }
 
-// cut returns how many samples of a large partition belong to the next pass; 0 if the partition stays whole.
+// cut returns how many samples of a partition belong to the next pass; 0 if the partition stays whole.
 func (in *PassInput) cut(partition Sample, all float64) int {
-	if !in.Conf.AllowsSeveralFiles() {
+	own := partition.rows()
+	if in.fits(own, own, all) || !in.Conf.AllowsSeveralFiles() {
 		return 0
 	}
-	own := partition.rows()
 	parts := 2.0
 	for !in.fits(own/parts, own/parts, all) {
 		parts++

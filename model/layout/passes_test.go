@@ -45,7 +45,7 @@ func TestWherePassesEnd(t *testing.T) {
 	}{
 		"no rows":          {want: []int{0}},
 		"whole partitions": {sizes: []int{40, 40, 40, 10, 30, 80}, want: []int{80, 80, 80}},
-		"equal parts":      {sizes: []int{10, 180, 20}, want: []int{10, -60, -60, 80}},
+		"equal parts":      {sizes: []int{10, 180, 20}, want: []int{-70, -60, 80}},
 		"a sixteenth":      {sizes: slices.Repeat([]int{100}, 32), want: slices.Repeat([]int{200}, 16)},
 		"space for a copy": {sizes: []int{40, 40}, want: []int{40, 40},
 			change: func(in *PassInput) { in.Room.Copies = 2 }},

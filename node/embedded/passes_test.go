@@ -125,7 +125,7 @@ func TestPassesWriteWhatOnePassWrites(t *testing.T) {
 
 func TestAFusedJobThatWouldSpillTooMuchRunsInPasses(t *testing.T) {
 	in := events(t, 40_000)
-	spec := model.JobSpec{By: []string{"device_id"}, N: 16, SortWithin: []string{"seq"}}
+	spec := model.JobSpec{By: []string{"device_id"}, N: 16}
 	const limit = 3 << 20
 	o := options(t)
 	if r := receiptOf(t, o, withLimit(t, spec, in, limit)); r.Passes != 0 || r.ShuffleBytes != 0 {
