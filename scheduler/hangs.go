@@ -46,6 +46,7 @@ func (r ref) setHung(hung bool) {
 		sign = -1
 	}
 	r.st.takeResources(a.on, &r.st.tasks[r.task], a.threads, a.memory, sign)
+	r.st.quotas += int64(sign) * a.quota
 }
 
 // hangsIn reports whether an attempt of a job hangs on the executor, running or revoked.

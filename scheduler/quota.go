@@ -10,7 +10,8 @@ import (
 // Executors do not know what the others write. So each attempt of a job with Limits.Scratch gets a quota, at which its
 // executor stops it.
 //
-// Invariant: the map outputs and the quotas of the running attempts, each with its copies, do not exceed the limit.
+// Invariant: the map outputs and the quotas of the running attempts, each with its copies, do not exceed the limit. An
+// attempt that hangs writes no more, and does not count.
 //
 // An attempt gets an equal part of the rest among those that can start now. If that is less than the task probably
 // needs, it waits for the running attempts, which return what they have not written. A task that has exceeded its
@@ -59,7 +60,7 @@ func (s *Scheduler) lacksQuota(t *turn, st *stage, tk *task) bool {
 		return false
 	}
 	// The quotas of this round are not known yet, so the next attempt starts in the next one.
-	return t.threads > t.j.threads || (st.running > 0 && s.unpromised(st) < s.wants(st, tk))
+	return t.threads > t.j.threads || (st.quotas > 0 && s.unpromised(st) < s.wants(st, tk))
 }
 
 // Quota returns the scratch space for an attempt of a task that starts now; 0 is no limit.
@@ -81,9 +82,9 @@ func (s *Scheduler) exceededQuota(now time.Time, r ref) {
 	s.end(r, AttemptLost)
 	t := &st.tasks[r.task]
 	t.exceeded = max(t.exceeded, quota)
-	if st.running == 0 && s.unpromised(st) <= quota {
+	t.notBefore = now.Add(minRetryDelay)
+	if st.quotas == 0 && s.unpromised(st) <= quota {
 		st.job.shortage.atLimit = true
-		t.notBefore = now.Add(minRetryDelay)
 	}
 	st.requeue(r.task)
 }

@@ -106,7 +106,7 @@ func (s *Scheduler) spareOf(now time.Time, r *room, t *turn, st *stage) (l Launc
 			continue
 		}
 		stragglers = true
-		if t.atLimit() {
+		if t.atLimit() || s.lacksQuota(t, st, tk) {
 			break
 		}
 		if p := r.pick(t, st, tk, nil, a.on.on.Executor); p.x != nil && p.rank < 0 && t.allows(p.memory) {

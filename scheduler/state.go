@@ -157,7 +157,7 @@ type stage struct {
 	// Sums over the results of a map stage: the weights of their tasks, and their bytes.
 	read, written int64
 
-	quotas int64 // of the running attempts
+	quotas int64 // of the running attempts that do not hang
 
 	running int // attempts
 	failed  int // attempts that failed, whatever the reason
