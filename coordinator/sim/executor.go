@@ -25,6 +25,7 @@ type executor struct {
 	down        bool // no process runs
 	vanished    bool // the machine is lost and no process starts again
 	pausedUntil time.Duration
+	postponed   []func() // what it does after its pause
 	slowUntil   time.Duration
 	leaving     bool
 	silentFor   int  // seconds since gossip last reached it
@@ -121,7 +122,7 @@ func (x *executor) start() {
 	x.sources = message.SourceTable{}
 	x.fetching = nil
 	x.hangs = nil
-	x.pausedUntil = 0
+	x.pausedUntil, x.postponed = 0, nil
 	x.w.tracef("executor %s starts, process %d", x.id, x.proc)
 	x.later(x.w.rng.span(0, time.Second), x.connect)
 	x.later(time.Second, x.beat)
@@ -145,11 +146,20 @@ func (x *executor) later(d time.Duration, do func()) {
 
 // act calls do now, or when a paused process continues.
 func (x *executor) act(do func()) {
-	if x.pausedUntil <= x.w.now {
-		do()
+	if x.pausedUntil > x.w.now {
+		x.postponed = append(x.postponed, do)
+		x.later(x.pausedUntil-x.w.now, func() {})
 		return
 	}
-	x.later(x.pausedUntil-x.w.now, do)
+	// A pause can end early, and later messages must not overtake those that have waited.
+	for proc := x.proc; len(x.postponed) > 0 && !x.down; {
+		first := x.postponed[0]
+		x.postponed = x.postponed[1:]
+		if first(); x.proc != proc {
+			return
+		}
+	}
+	do()
 }
 
 // connect opens a session with a coordinator.
