@@ -93,8 +93,8 @@ func (c *secureCluster) startExecutor(i int, flags ...string) {
 		flags...)...)
 }
 
-// smallScratch is about half of the map outputs of the job of submit, so the job waits when it is full. One map output
-// is less than a tenth of it, so less than that remains free.
+// smallScratch is about half of the map outputs of the job of submit, so the job waits when it is full: it writes one
+// file, which passes cannot divide. One map output is less than a tenth of it, so less than that remains free.
 var smallScratch = []string{"--temp-limit", "4MiB"}
 
 // client returns the arguments of a command for this cluster.
@@ -129,7 +129,8 @@ func (c *secureCluster) submit() (id string, finish func() receipt) {
 	c.t.Helper()
 	in := events(c.t, 30_000, 40)
 	j := newJob(c.t)
-	file := c.write("job.yaml", fmt.Sprintf("input: [%s]\nout: %s\nby: [type]\n'n': 4\nsplit_size: 1MiB\n", in, j.out))
+	file := c.write("job.yaml", fmt.Sprintf(
+		"input: [%s]\nout: %s\nby: [type]\n'n': 1\ntarget_file_size: 64GiB\nsplit_size: 1MiB\n", in, j.out))
 	id = strings.TrimSpace(mustSluice(c.t, c.client("submit", "-f", file)...).stdout)
 	return id, func() (r receipt) {
 		c.t.Helper()
