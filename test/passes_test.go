@@ -255,7 +255,10 @@ func (j *passJob) compareFiles(t *testing.T, name string, several, one *passResu
 	}
 	// Each pass ends its files: those of a partition that it may divide, and those that combine hash partitions.
 	inPass := room * one.BytesOut / one.ShuffleBytes
-	more := (len(want) + 8) / 10
+	more := len(want) / 10
+	if slices.Max(want) >= j.target*3/4 { // the pieces decide whether a full file takes the last rows
+		more++
+	}
 	if j.combines() || lists.Sum(want, func(size int64) int64 { return size }) > inPass/3 {
 		more += several.Passes
 	}
