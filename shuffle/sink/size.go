@@ -77,9 +77,16 @@ func (a *assembler) estimate(rows int64) int64 {
 	case a.ratio == 0:
 		return a.w.planned(rows, a.guess, off)
 	case a.ratio < 1:
-		return a.closed + int64(float64(a.guess-a.closed)*a.ratio)
+		return a.closed + a.shrunk(a.guess-a.closed)
 	}
 	return int64(float64(a.guess) * a.ratio)
+}
+
+// shrunk applies a ratio below 1 to the estimate of the open pages. If these are much larger than those from which it
+// was learned, they are of other leaves, which may not shrink at all.
+func (a *assembler) shrunk(open int64) int64 {
+	alike := min(open, 2*a.ratioBytes)
+	return int64(float64(alike)*a.ratio) + open - alike
 }
 
 // learnRatio compares the estimate of a row group with its size before block.Revise. The next row group may gain
@@ -90,6 +97,7 @@ func (a *assembler) learnRatio(size int64) {
 	case size >= a.guess:
 		a.ratio = float64(size) / float64(a.guess)
 	case size > a.closed:
-		a.ratio = float64(size-a.closed) / float64(a.guess-a.closed)
+		a.ratioBytes = a.guess - a.closed
+		a.ratio = float64(size-a.closed) / float64(a.ratioBytes)
 	}
 }
