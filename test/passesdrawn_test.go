@@ -114,7 +114,7 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 
 	j.writeInput(t, passRows(r, j.rowsGrow, j.scale))
 	if kind.kind != "random order" {
-		flags += j.drawOutput(t)
+		flags += j.drawOutput(t, flags)
 	}
 	if j.output == "directory" && j.stored == "" { // other jobs refuse it
 		flags += " --no-fsync"
@@ -184,10 +184,13 @@ func (j *passJob) writeInput(t *testing.T, rows string) {
 	}
 }
 
-// drawOutput chooses the kind of the output, and what happens to its rows and to duplicates. It returns the flags.
-func (j *passJob) drawOutput(t *testing.T) string {
+// drawOutput chooses the kind of the output, and what happens to its rows and to duplicates. It returns the flags
+// that follow those before.
+func (j *passJob) drawOutput(t *testing.T, before string) string {
 	t.Helper()
-	if !strings.Contains(j.layout.flags, "month(") { // Delta has no such partitions
+	// Delta has no partitions by month, and the content of a partitioned table cannot be verified.
+	verifiesPartitions := strings.Contains(before, "--verify") && strings.Contains(before, "--partition-by")
+	if !strings.Contains(before, "month(") && !verifiesPartitions {
 		j.output = oneOf(j.r, "directory", "directory", "directory", "delta", "iceberg")
 	}
 	flags := oneOf(j.r, "", "", "", "", " --unique-by item", " --unique-by item --newest-by id", " --mode append",

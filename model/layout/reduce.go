@@ -107,6 +107,9 @@ type ReduceInput struct {
 	MinBytes int64
 	// Even makes Join give its groups similar sizes, in place of a small last one. Each pass would leave one.
 	Even bool
+	// Divided states that other passes have rows of the same partition. Only a task of its own knows how many rows a
+	// partition has, and can write them without a remainder.
+	Divided bool
 }
 
 // ReduceInputOf returns the input for the tasks that write the files of a shuffle, without Keys.
@@ -116,7 +119,7 @@ func ReduceInputOf(c *model.JobConf, sizes *Sizes, threads int) ReduceInput {
 		NumBuckets: p.NumBuckets(), Buckets: sizes.Buckets(), Hot: sizes.Hot(), Parts: p.Parts, Band: p.Band,
 		TargetFileBytes: c.TargetFileBytes, Threads: threads,
 		Slices: c.Slices(), Sorted: c.SortsRuns(), CutByKeys: CutsByKeys(c),
-		Join: p.Joins(), Rebalance: p.Rebalance, MinBytes: p.MinBytes,
+		Join: p.Joins(), Rebalance: p.Rebalance, MinBytes: p.MinBytes, Divided: c.Pass.DividesPartition(),
 	}
 }
 
@@ -152,7 +155,11 @@ func Reduce(p ReduceInput) []model.ReduceRange {
 		return p.whole()
 	}
 	taskBytes := p.TaskBytes()
-	hot := hotTasks(p.Hot, taskBytes)
+	hotBytes := taskBytes
+	if p.Divided {
+		hotBytes = min(taskBytes, p.TargetFileBytes)
+	}
+	hot := hotTasks(p.Hot, hotBytes)
 	var ranges []model.ReduceRange
 	full := true
 	for _, b := range p.inBands() {

@@ -195,3 +195,14 @@ func TestReduceDividesSmallData(t *testing.T) {
 		}
 	}
 }
+
+func TestAPartitionThatPassesDivideHasItsOwnTask(t *testing.T) {
+	v := model.ValueSize{Rows: 1000, Bytes: 2 << 20}
+	in := ReduceInput{NumBuckets: 4, Buckets: []model.BucketSize{{Rows: v.Rows, Bytes: v.Bytes}},
+		Hot: []model.ValueSize{v}, TargetFileBytes: 512 << 10}
+	for _, in.Divided = range []bool{false, true} {
+		if got := Reduce(in); len(got) != 1 || (got[0].Only != nil) != in.Divided {
+			t.Errorf("divided %t: got the tasks %+v", in.Divided, got)
+		}
+	}
+}
