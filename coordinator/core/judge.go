@@ -132,13 +132,23 @@ func (t *diagnosis) findCutOff(reaches map[*executor]bool) {
 		default:
 			// The reader has received nothing from another executor. That is its own fault if it has tried several
 			// holders, or if its only holder serves the others.
-			t.cutOff[r] = t.byReader[r] > 1 || (t.reached[l.holder] && !confirmed[r])
+			t.cutOff[r] = t.byReader[r] > 1 || t.failsInOtherJob(l) || (t.reached[l.holder] && !confirmed[r])
 		}
 	}
 	// A slow reader waits for every holder, however fast the holder is.
 	for x := range t.j.fetches.window.readers {
 		t.cutOff[x] = true
 	}
+}
+
+// failsInOtherJob reports whether the reader of a link gets nothing from another holder for another job. Otherwise each
+// job would blame its own holder, until only the reader is left.
+func (t *diagnosis) failsInOtherJob(l *link) bool {
+	return slices.ContainsFunc(t.active, func(o *job) bool {
+		return o != t.j && o.live() && slices.ContainsFunc(o.fetches.links, func(other *link) bool {
+			return other.reader == l.reader && other.holder != l.holder && (other.abandoned || (other.silent() && !other.busy))
+		})
+	})
 }
 
 // cannotRecover reports whether a link has failed, and no output that is being made again will end its wait. A
