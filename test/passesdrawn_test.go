@@ -131,7 +131,8 @@ func passRows(r *rand.Rand, grow bool, scale int) string {
 		return fmt.Sprintf("CASE WHEN %s < %d THEN %s ELSE %s END", draw(100), oneOf(r, 0, 5, 40, 70, 95), frequent, other)
 	}
 	number := mostly(oneOf(r, "NULL", "500"), oneOf(r, draw(1000), draw(1<<40), "i", "-i // 50"))
-	text := fmt.Sprintf("repeat('w', %d) || %s", oneOf(r, 1, 1, 60, 300), oneOf(r, draw(5000), "(100000 + i)"))
+	// Passes refuse to divide sort keys that agree in 256 bytes.
+	text := fmt.Sprintf("repeat('w', %d) || %s", oneOf(r, 1, 1, 60, 200), oneOf(r, draw(5000), "(100000 + i)"))
 	tag := mostly(oneOf(r, "NULL", "'t1'"), "'t' || "+oneOf(r, draw(3), draw(12), draw(60), "(i // 900)"))
 	at := mostly("NULL", "TIMESTAMP '2024-01-01' + to_minutes("+oneOf(r, draw(300_000), "i * 40")+")")
 	hashes := "8"

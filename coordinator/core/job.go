@@ -512,6 +512,9 @@ func (c *Core) reduceInput(j *job, n int) layout.ReduceInput {
 	in := layout.ReduceInputOf(&conf, &sizes, c.sched.Threads())
 	in.Slices = in.Slices && len(needs) == 1 && !j.sharesValues(needs)
 	in.Even = j.hasLaterPass()
+	if p := j.passOf(n); p != nil {
+		in.Divided = p.DividesPartition()
+	}
 	in.Keys = j.Stages[needs[0]].keySamples()
 	return in
 }

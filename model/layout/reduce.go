@@ -119,7 +119,7 @@ func ReduceInputOf(c *model.JobConf, sizes *Sizes, threads int) ReduceInput {
 		NumBuckets: p.NumBuckets(), Buckets: sizes.Buckets(), Hot: sizes.Hot(), Parts: p.Parts, Band: p.Band,
 		TargetFileBytes: c.TargetFileBytes, Threads: threads,
 		Slices: c.Slices(), Sorted: c.SortsRuns(), CutByKeys: CutsByKeys(c),
-		Join: p.Joins(), Rebalance: p.Rebalance, MinBytes: p.MinBytes, Divided: c.Pass.DividesPartition(),
+		Join: p.Joins(), Rebalance: p.Rebalance, MinBytes: p.MinBytes,
 	}
 }
 
