@@ -34,12 +34,14 @@ def compared(one: Run, several: Run, limit: float) -> list[Figure]:
         ("time, s", several.seconds, None, None),
         ("CPU time, s", several.cpu, None, None),
         ("CPU time / that of one pass", several.cpu / one.cpu, None, MOST_CPU_FACTOR),
-        *((f"peak scratch of disk {n}, MB", peak / 1e6, None, limit / 1e6) for n, peak in enumerate(several.peak_scratch, 1)),
+        *((f"peak scratch of disk {n}, MB", peak / 1e6, None, limit / 1e6)
+          for n, peak in enumerate(several.peak_scratch, 1)),
         ("rows, all in their places", several.receipt["rows_out"], None, None),
         ("files", several.receipt["files_out"], None, None),
         ("files of one pass", one.receipt["files_out"], None, None),
         ("input, GB", several.receipt["bytes_in"] / GB, None, None),
         ("output, GB", several.receipt["bytes_out"] / GB, None, None),
-        ("map outputs / input: nothing is compressed", several.receipt["shuffle_bytes"] / several.receipt["bytes_in"], 0.95, None),
+        ("map outputs / input: nothing is compressed",
+         several.receipt["shuffle_bytes"] / several.receipt["bytes_in"], 0.95, None),
         *several.figures,
     ]

@@ -1,3 +1,5 @@
+//sluice:part gate
+
 package e2e
 
 import (
@@ -18,7 +20,6 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/loopback"
-	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 var (
@@ -31,7 +32,6 @@ const smallDisks = 2 << 20
 
 // A job with too little scratch space writes what it writes with enough.
 func TestPassesEqualOnePass(t *testing.T) {
-	testpart.Only(t, "gate")
 	warehouse := t.TempDir()
 	setenv(t, "PYICEBERG_CATALOG__DRAWN__URI", "sqlite:///"+warehouse+"/catalog.db")
 	roomy, small := passCluster(t), passCluster(t, "--temp-limit", strconv.Itoa(smallDisks/2))
