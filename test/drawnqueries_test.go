@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/plan/query/drawnsql"
 )
 
@@ -108,14 +108,15 @@ func runDrawnQueries(t *testing.T, seed uint64) (n drawnTotals) {
 
 // replaceBusyExecutor loses the first executor that has a task and map outputs while a client runs, and starts another.
 func (c *cluster) replaceBusyExecutor(client *process) {
-	for ; client.running(); time.Sleep(100 * time.Millisecond) {
-		for _, s := range c.executorStatus() {
-			if s.State != "alive" || s.Running == 0 || s.MapOutputs == 0 {
-				continue
-			}
-			c.loseExecutor("the busy executor", func(e executorStatus) bool { return e.ID == s.ID })
-			c.addExecutor()
-			return
-		}
+	var busy []executorStatus
+	waitFor(c.t, "a busy executor, or the end of the job", commandDeadline, func() (bool, string) {
+		busy = lists.Filter(c.executorStatus(), func(s executorStatus) bool {
+			return s.State == "alive" && s.Running > 0 && s.MapOutputs > 0
+		})
+		return len(busy) > 0 || !client.running(), "neither"
+	})
+	if len(busy) > 0 {
+		c.loseExecutor("the busy executor", func(e executorStatus) bool { return e.ID == busy[0].ID })
+		c.addExecutor()
 	}
 }
