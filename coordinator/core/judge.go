@@ -236,7 +236,8 @@ func (t *diagnosis) holderAtFault(x *executor) (why string, bad bool) {
 	}
 	// A silent holder does not count as slow: the rules above apply to it, because they also consider the reader.
 	h := t.j.fetches.window.holders[x]
-	if h.slow >= slowWindows && t.now.Sub(x.served) < failedAfter/2 {
+	believed := slices.ContainsFunc(h.waiters, func(reader *executor) bool { return !t.cutOff[reader] })
+	if believed && h.slow >= slowWindows && t.now.Sub(x.served) < failedAfter/2 {
 		return slowWait(x, h).String(), true
 	}
 	return "", false
