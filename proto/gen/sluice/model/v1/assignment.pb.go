@@ -1215,8 +1215,10 @@ func (x *JobConf) GetPass() *Pass {
 // Pass is the part of a shuffle that is on scratch at one time: the rows with from <= position < to.
 type Pass struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	From  *Position              `protobuf:"bytes,1,opt,name=from" json:"from,omitempty"`
-	To    *Position              `protobuf:"bytes,2,opt,name=to" json:"to,omitempty"`
+	// The first position of the pass.
+	From *Position `protobuf:"bytes,1,opt,name=from" json:"from,omitempty"`
+	// The position after its last row.
+	To *Position `protobuf:"bytes,2,opt,name=to" json:"to,omitempty"`
 	// The estimated part of all rows that the pass has.
 	Share float64 `protobuf:"fixed64,3,opt,name=share" json:"share,omitempty"`
 	// The number of positions that each map task reports.

@@ -2541,12 +2541,15 @@ func (x *MapOutput) GetSample() []*Position {
 
 // Position is the place of a row in the output of a shuffle.
 type Position struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Bucket uint32                 `protobuf:"varint,1,opt,name=bucket" json:"bucket,omitempty"`
-	Path   []byte                 `protobuf:"bytes,2,opt,name=path" json:"path,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of the partition, or the bucket of its value.
+	Bucket uint32 `protobuf:"varint,1,opt,name=bucket" json:"bucket,omitempty"`
+	// The directory of the partition; empty if it has none.
+	Path []byte `protobuf:"bytes,2,opt,name=path" json:"path,omitempty"`
 	// The sort key.
-	Key   []byte `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
-	Split int64  `protobuf:"varint,4,opt,name=split" json:"split,omitempty"`
+	Key []byte `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
+	// The index of the split that has the row.
+	Split int64 `protobuf:"varint,4,opt,name=split" json:"split,omitempty"`
 	// Counts the rows of the split that the job does not leave out.
 	Row           int64 `protobuf:"varint,5,opt,name=row" json:"row,omitempty"`
 	unknownFields protoimpl.UnknownFields
