@@ -129,6 +129,16 @@ func appendSearched(dst, src []byte) []byte {
 	return dst
 }
 
+// CompressDecimals is CompressSnappy for big-endian numbers of eight bytes; see snappy.AppendDecimals.
+func CompressDecimals(dst, head, src []byte) []byte {
+	dst = appendSnappyStart(dst, head, len(src))
+	// Numbers that need more than seven bytes share fewer than four, and only a search finds matches across their ends.
+	if all := snappy.AppendDecimals(dst, src); len(src)%8 == 0 && len(all)-len(dst) <= len(src)/8*7 {
+		return all
+	}
+	return appendSearched(dst, src)
+}
+
 // CompressPrefixed is CompressSnappy for short byte arrays in PLAIN form that begin alike; see snappy.AppendPrefixed.
 func CompressPrefixed(dst, head, src []byte, tail int) []byte {
 	return snappy.AppendPrefixed(appendSnappyStart(dst, head, len(src)), src, tail)

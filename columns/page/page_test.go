@@ -172,6 +172,9 @@ func TestCodecsComeBack(t *testing.T) {
 		b, err := c.Compress([]byte("before"), src, rapid.IntRange(0, MaxLevel).Draw(t, "level"))
 		if head := min(rapid.IntRange(0, MaxHead).Draw(t, "head"), len(src)); c == Snappy {
 			b = CompressSnappy([]byte("before"), src[:head], src[head:], rapid.Bool().Draw(t, "numbers"))
+			if rapid.Bool().Draw(t, "decimals") {
+				b = CompressDecimals([]byte("before"), src[:head], src[head:])
+			}
 		}
 		if err != nil || string(b[:6]) != "before" {
 			t.Fatalf("%s: got %v, want no error and the prefix unchanged", c, err)

@@ -9,7 +9,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
-	"github.com/sluice-engine/sluice/columns/vector"
 )
 
 // Revise decides about the dictionary, the compression and the size of pages again, for one finished chunk, and
@@ -119,7 +118,13 @@ func (r *reviser) compressedEstimate(s *workspace) (size int64, err error) {
 		b := p.Bytes[p.HeaderLen:]
 		if !p.hasCodes() {
 			n := min(len(b), max(len(b)/sampleShare, minSampleBytes, len(b)/max(p.Levels-p.Nulls, 1)*sampleValues))
-			b = b[(len(b)-n)/2:][:n]
+			from := (len(b) - n) / 2
+			if hasBigEndianWords(r.leaf) {
+				// Their encoder needs whole values, which end with the page.
+				n &^= 7
+				from += (len(b) - from) % 8
+			}
+			b = b[from:][:n]
 		}
 		s.body = append(s.body, b...)
 		sampled += int64(len(p.Bytes))
@@ -127,7 +132,7 @@ func (r *reviser) compressedEstimate(s *workspace) (size int64, err error) {
 			continue
 		}
 		if r.o.Codec == page.Snappy {
-			s.stored = page.CompressSnappy(s.stored[:0], nil, s.body, vector.Width(r.leaf) == 8 && !p.hasCodes())
+			s.stored = appendSnappy(s.stored[:0], nil, s.body, r.leaf, !p.hasCodes())
 		} else if s.stored, err = r.o.Codec.Compress(s.stored[:0], s.body, r.o.Level); err != nil {
 			return 0, err
 		}

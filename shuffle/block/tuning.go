@@ -2,10 +2,12 @@ package block
 
 import (
 	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/page/lz"
 	"github.com/sluice-engine/sluice/columns/page/snappy"
+	"github.com/sluice-engine/sluice/columns/vector"
 )
 
 // Larger pages and a thorough search make some columns a tenth smaller with zstd, and only slow down the others. With
@@ -115,7 +117,21 @@ func (e *Encoder) compressSnappy(dst []byte, p *Page, b body) []byte {
 			return all
 		}
 	}
-	return page.CompressSnappy(dst, b.levels, b.values, e.width == 8 && p.Encoding == parquet.Encodings.Plain)
+	return appendSnappy(dst, b.levels, b.values, e.leaf, p.Encoding == parquet.Encodings.Plain)
+}
+
+// appendSnappy appends a block with the encoder that suits the leaf, if src has its plain values.
+func appendSnappy(dst, head, src []byte, leaf *schema.Column, plain bool) []byte {
+	if plain && hasBigEndianWords(leaf) {
+		return page.CompressDecimals(dst, head, src)
+	}
+	return page.CompressSnappy(dst, head, src, plain && vector.Width(leaf) == 8)
+}
+
+// hasBigEndianWords reports whether the leaf has decimals in eight bytes, as pyarrow stores 17 or 18 digits.
+func hasBigEndianWords(leaf *schema.Column) bool {
+	return vector.Width(leaf) == 8 && leaf.PhysicalType() == parquet.Types.FixedLenByteArray &&
+		leaf.ConvertedType() == schema.ConvertedTypes.Decimal
 }
 
 // tuneZstd decides about large pages and the search. mean is the size of a value.

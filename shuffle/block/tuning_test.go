@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/sluice-engine/sluice/columns/page"
@@ -77,6 +79,22 @@ func TestIDsCopyPrefixesUntilTheyChange(t *testing.T) {
 		t.Errorf("tail %d: %d bytes, and %d with a search", e.tuning.tail, c.CompressedSize(), searched)
 	}
 	requireValues(t, &c, v)
+}
+
+// The limits are the bytes that Google's Snappy needs for a value.
+func TestDecimalsAreSmallWithSnappy(t *testing.T) {
+	const rows = 50_000
+	leaf := onlyLeaf(schema.MustPrimitive(schema.NewPrimitiveNodeLogical("price", parquet.Repetitions.Required,
+		schema.NewDecimalLogicalType(18, 2), parquet.Types.FixedLenByteArray, 8, -1)))
+	r := rand.New(rand.NewPCG(7, 8))
+	for bits, most := range map[int]float64{16: 4.67, 20: 5.32, 24: 5.86, 28: 6.33, 32: 6.7, 36: 7.26} {
+		v := vectorOf(leaf, rows, func(int) []byte { return binary.BigEndian.AppendUint64(nil, 1e9+r.Uint64N(1<<bits)) })
+		c := fill(t, NewEncoder(leaf, Options{Codec: page.Snappy, DictionaryBytes: -1}), v)
+		if got := float64(c.CompressedSize()) / rows; got > most*1.02 {
+			t.Errorf("%d bits: %.2f bytes for a value, want at most %.2f", bits, got, most)
+		}
+		requireValues(t, &c, v)
+	}
 }
 
 func requireValues(t *testing.T, c *Chunk, want *vector.Vector) {

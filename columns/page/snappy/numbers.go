@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// numberBytes is the size of the numbers of AppendNumbers.
+// numberBytes is the size of the numbers of AppendNumbers and AppendDecimals.
 const numberBytes = 8
 
 // AppendNumbers appends the elements for numbers of eight bytes, without the length of the block. It searches nothing:
