@@ -22,6 +22,8 @@ const (
 	maxSampledRows = 4 << 10
 	// leadUses is how many rows must have a lead on average. A lead takes about 80 bytes, so it also limits the memory.
 	leadUses = 8
+	// leadsForWord is the size of a hash table whose look-ups cost as much as one further word in the radix sort.
+	leadsForWord = 32 << 10
 	// rankedStripeRows is the least size of a stripe. Each stripe finds the same leads again.
 	rankedStripeRows = 128 << 10
 )
@@ -133,8 +135,8 @@ func (l *leads) grow() {
 	}
 }
 
-// differentLeads estimates how many different leads some rows have.
-func (k *Keys) differentLeads(rows []uint32) int {
+// differentLeads estimates how many different leads some rows have, and up to how many their ranks save time.
+func (k *Keys) differentLeads(rows []uint32) (different, most int) {
 	l := leads{keys: k}
 	var some, numbers [leadStep]uint32
 	var words [leadStep]uint64
@@ -155,7 +157,19 @@ func (k *Keys) differentLeads(rows []uint32) int {
 			twice++
 		}
 	}
-	return len(l.all) + once*(once-1)/(2*twice+2)
+	return len(l.all) + once*(once-1)/(2*twice+2), min(cachedLeads+l.furtherWords()*leadsForWord, len(rows)/leadUses)
+}
+
+// furtherWords returns how many words of an average lead the radix sort would read in random order. It gets the first
+// one after their common prefix in the order of the memory, and that is all of an id such as user123456.
+func (l *leads) furtherWords() int {
+	common := l.text(&l.all[0])
+	for i := range l.all {
+		for !bytes.HasPrefix(l.text(&l.all[i]), common) {
+			common = common[:len(common)-1]
+		}
+	}
+	return max(len(l.texts)/len(l.all)-len(common)-1, 0) / 8
 }
 
 // sortRanked sorts all rows by the ranks of their leads, and then by the rest of their keys. It returns false, and
@@ -165,8 +179,8 @@ func (s *Sorter) sortRanked() bool {
 	if len(s.keys.ends) == 0 || all.len() < minRankedRows {
 		return false
 	}
-	different := s.keys.differentLeads(s.rows)
-	if different < 2 || different*leadUses > all.len() {
+	different, most := s.keys.differentLeads(s.rows)
+	if different < 2 || different > most {
 		return false
 	}
 	stripes := []group{all}

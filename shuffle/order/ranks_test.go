@@ -116,7 +116,7 @@ func TestThreadsRankStripes(t *testing.T) {
 	var keys Keys
 	k.Append(&keys, []*vector.Vector{columns["text"], columns["number"]})
 	rows := keys.Indices(nil)
-	if different := keys.differentLeads(rows); 2*leadUses*different > rankedStripeRows {
+	if different, most := keys.differentLeads(rows); different > most || 2*leadUses*different > rankedStripeRows {
 		t.Fatalf("%d leads are too many for two stripes", different)
 	}
 	checkSort(t, "two stripes", 2, &keys, rows)
@@ -130,8 +130,17 @@ func TestLeadsThatTheSampleMissesGetNoRanks(t *testing.T) {
 		}
 		return fmt.Sprint(r.Uint64())
 	})
-	if different := keys.differentLeads(rows); different != 5 || isRanked(keys, rows) {
+	if different, _ := keys.differentLeads(rows); different != 5 || isRanked(keys, rows) {
 		t.Errorf("the sample has %d leads, or all have ranks", different)
 	}
 	checkSort(t, "missed", 1, keys, rows)
+}
+
+func TestManyShortIDsGetNoRanks(t *testing.T) {
+	for format, want := range map[string]bool{"user%d": false, "%d is the number of a user": true} {
+		keys, rows := randomTexts(200_000, func(r *rand.Rand) string { return fmt.Sprintf(format, r.IntN(10_000)) })
+		if got := isRanked(keys, rows); got != want {
+			t.Errorf("%s: ranked is %t", format, got)
+		}
+	}
 }
