@@ -145,6 +145,10 @@ def of_drawn_jobs(options: argparse.Namespace) -> Iterator[Block]:
             title, flags = f"Drawn jobs with {size} times the rows", f' ARGS="--size {size}"'
             sentences.append(f"With {size} times the rows, it is **{mean(jobs)} times as fast**, and loses "
                              f"{losses(jobs)}.")
+        # If the faster peer fails, a job is compared with the slower one, which can flatter the mean.
+        contested = {title: result for title, result in jobs.items() if not result.left_out}
+        if contested and mean(contested) != mean(jobs):
+            sentences.append(f"Without the jobs at which a peer fails, the mean is {mean(contested)}.")
         sentences.append(f"Queries with a group-by have a ratio of {mean(queries)}.")
         sections += [f"## {title}", f"`make bench-drawn SEED={options.seed} {saved.pairs}{flags}` {saved.setting}",
                      *drawn.against_peers(results)]
