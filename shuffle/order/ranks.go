@@ -165,9 +165,7 @@ func (k *Keys) differentLeads(rows []uint32) (different, most int) {
 func (l *leads) furtherWords() int {
 	common := l.text(&l.all[0])
 	for i := range l.all {
-		for !bytes.HasPrefix(l.text(&l.all[i]), common) {
-			common = common[:len(common)-1]
-		}
+		common = common[:commonPrefix(common, l.text(&l.all[i]))]
 	}
 	return max(len(l.texts)/len(l.all)-len(common)-1, 0) / 8
 }
