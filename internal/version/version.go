@@ -14,7 +14,7 @@ const unknownCommit = "unknown"
 // The Makefile sets both variables through the linker (-X), and reads its default for Version from this file.
 var (
 	// Version is the number of the release. The Python package and the Helm chart have the same one.
-	Version = "0.10.0"
+	Version = "0.11.0"
 	// Commit is the hash of the commit that was built, with the suffix "-dirty" if files were changed, or "unknown". In a
 	// binary of `go install` or `go build` it comes from the build information that the Go command stores.
 	Commit = unknownCommit

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-engine/sluice/test/programs"
 )
 
-// Last is the commit of the newest release, 0.9.0.
-const Last = "87fea119"
+// Last is the commit of the newest release, 0.10.0.
+const Last = "45fae5d1"
 
 // building lets parallel tests wait for one build.
 var building sync.Mutex
