@@ -32,9 +32,6 @@ func NewJobID(now time.Time) model.JobID {
 // earlier job, by its call or by its key, no job is started, and the id of the earlier job is returned.
 func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call string) (model.JobID, error) {
 	spec.ClientVersion = 0
-	if spec.Key == call { // the client of 0.9.0 gives this key to a job without one
-		spec.Key = ""
-	}
 	spec.Normalize()
 	if err := spec.Validate(); err != nil {
 		return "", &model.Failure{Reason: model.ReasonUser, Message: err.Error()}

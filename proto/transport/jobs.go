@@ -55,24 +55,14 @@ func IsOlderCoordinator(err error) bool {
 	return errors.As(err, &f) && f.Message == olderCoordinator
 }
 
-func (s *jobsServer) submit(ctx context.Context, m *modelv1.JobSpec, request string) (string, error) {
-	spec := wire.Value[model.JobSpec](m)
-	if spec.ClientVersion > model.CurrentVersion {
-		return "", toStatus(model.Failf(model.ReasonUser, olderCoordinator))
-	}
-	id, err := s.backend.Submit(ctx, spec, request)
-	return string(id), toStatus(err)
-}
-
-func (s *jobsServer) Submit(ctx context.Context, r *jobsv1.SubmitRequest) (*jobsv1.SubmitResponse, error) {
-	id, err := s.submit(ctx, r.GetSpec(), r.GetRequest())
-	return &jobsv1.SubmitResponse{Job: id}, err
-}
-
 func (s *jobsServer) SubmitExact(ctx context.Context,
 	r *jobsv1.SubmitExactRequest) (*jobsv1.SubmitExactResponse, error) {
-	id, err := s.submit(ctx, r.GetSpec(), r.GetRequest())
-	return &jobsv1.SubmitExactResponse{Job: id}, err
+	spec := wire.Value[model.JobSpec](r.GetSpec())
+	if spec.ClientVersion > model.CurrentVersion {
+		return nil, toStatus(model.Failf(model.ReasonUser, olderCoordinator))
+	}
+	id, err := s.backend.Submit(ctx, spec, r.GetRequest())
+	return &jobsv1.SubmitExactResponse{Job: string(id)}, toStatus(err)
 }
 
 func (s *jobsServer) Get(ctx context.Context, r *jobsv1.GetRequest) (*jobsv1.GetResponse, error) {

@@ -56,7 +56,6 @@ var routes = map[string]Role{
 	"/grpc.health.v1.Health/List":  Read,
 	"/grpc.health.v1.Health/Watch": Read,
 
-	"/sluice.jobs.v1.JobService/Submit":           Submit,
 	"/sluice.jobs.v1.JobService/SubmitExact":      Submit,
 	"/sluice.jobs.v1.JobService/Get":              Read,
 	"/sluice.jobs.v1.JobService/List":             Read,

@@ -140,7 +140,7 @@ func TestOnlyMembersSubmitUnconfinedJobs(t *testing.T) {
 			ctx = Forward(context.WithValue(ctx, callerKey{}, *c.forwards))
 		}
 		conn := dial(t, c.addr, DialOptions{Tokens: NewTokens(c.token), TLS: c.tls})
-		for method, startsWork := range map[string]bool{"Submit": true, "SubmitExact": true, "Cancel": false, "List": false} {
+		for method, startsWork := range map[string]bool{"SubmitExact": true, "Cancel": false, "List": false} {
 			st := status.Convert(callAny(ctx, conn, "/sluice.jobs.v1.JobService/"+method))
 			refused := st.Code() == codes.PermissionDenied
 			if refused != (c.refused && startsWork) || (refused && !strings.Contains(st.Message(), "--allow DIR")) {

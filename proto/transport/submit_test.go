@@ -10,7 +10,6 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	jobsv1 "github.com/sluice-engine/sluice/proto/gen/sluice/jobs/v1"
-	modelv1 "github.com/sluice-engine/sluice/proto/gen/sluice/model/v1"
 )
 
 // withoutSubmitExact answers as a coordinator that lacks the call.
@@ -28,10 +27,6 @@ func TestOnlyAnOlderCoordinatorRefusesAClient(t *testing.T) {
 		id, err := c.Submit(t.Context(), model.JobSpec{ClientVersion: version}, "")
 		if IsOlderCoordinator(err) != isNewer || (id == "") != isNewer {
 			t.Errorf("SubmitExact with version %d: got %q, %v", version, id, err)
-		}
-		r, err := c.client.Submit(t.Context(), &jobsv1.SubmitRequest{Spec: &modelv1.JobSpec{ClientVersion: int64(version)}})
-		if (r.GetJob() == "") != isNewer {
-			t.Errorf("Submit with version %d: got %v, %v", version, r, err)
 		}
 	}
 	c.client = withoutSubmitExact{}

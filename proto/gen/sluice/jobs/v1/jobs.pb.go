@@ -25,8 +25,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// SubmitRequest contains a job.
-type SubmitRequest struct {
+// SubmitExactRequest contains a job.
+type SubmitExactRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The job and its options.
 	Spec *v1.JobSpec `protobuf:"bytes,1,opt,name=spec" json:"spec,omitempty"`
@@ -37,111 +37,9 @@ type SubmitRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SubmitRequest) Reset() {
-	*x = SubmitRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[0]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SubmitRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SubmitRequest) ProtoMessage() {}
-
-func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[0]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SubmitRequest.ProtoReflect.Descriptor instead.
-func (*SubmitRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{0}
-}
-
-func (x *SubmitRequest) GetSpec() *v1.JobSpec {
-	if x != nil {
-		return x.Spec
-	}
-	return nil
-}
-
-func (x *SubmitRequest) GetRequest() string {
-	if x != nil {
-		return x.Request
-	}
-	return ""
-}
-
-// SubmitResponse contains the id of the job.
-type SubmitResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The id of the new job, or of an earlier one: that of the same request, or the same job with this key if it still runs
-	// or must not run twice. docs/reference/jobs.md has the rules.
-	Job           string `protobuf:"bytes,1,opt,name=job" json:"job,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SubmitResponse) Reset() {
-	*x = SubmitResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SubmitResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SubmitResponse) ProtoMessage() {}
-
-func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
-func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{1}
-}
-
-func (x *SubmitResponse) GetJob() string {
-	if x != nil {
-		return x.Job
-	}
-	return ""
-}
-
-// SubmitExactRequest contains a job.
-type SubmitExactRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The job and its options.
-	Spec *v1.JobSpec `protobuf:"bytes,1,opt,name=spec" json:"spec,omitempty"`
-	// As in SubmitRequest.
-	Request       string `protobuf:"bytes,2,opt,name=request" json:"request,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
 func (x *SubmitExactRequest) Reset() {
 	*x = SubmitExactRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[2]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -153,7 +51,7 @@ func (x *SubmitExactRequest) String() string {
 func (*SubmitExactRequest) ProtoMessage() {}
 
 func (x *SubmitExactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[2]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -166,7 +64,7 @@ func (x *SubmitExactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitExactRequest.ProtoReflect.Descriptor instead.
 func (*SubmitExactRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{2}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SubmitExactRequest) GetSpec() *v1.JobSpec {
@@ -186,7 +84,8 @@ func (x *SubmitExactRequest) GetRequest() string {
 // SubmitExactResponse contains the id of the job.
 type SubmitExactResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As in SubmitResponse.
+	// The id of the new job, or of an earlier one: that of the same request, or the same job with this key if it still runs
+	// or must not run twice. docs/reference/jobs.md has the rules.
 	Job           string `protobuf:"bytes,1,opt,name=job" json:"job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -194,7 +93,7 @@ type SubmitExactResponse struct {
 
 func (x *SubmitExactResponse) Reset() {
 	*x = SubmitExactResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[3]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +105,7 @@ func (x *SubmitExactResponse) String() string {
 func (*SubmitExactResponse) ProtoMessage() {}
 
 func (x *SubmitExactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[3]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +118,7 @@ func (x *SubmitExactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitExactResponse.ProtoReflect.Descriptor instead.
 func (*SubmitExactResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{3}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SubmitExactResponse) GetJob() string {
@@ -240,7 +139,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[4]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +151,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[4]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +164,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{4}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetRequest) GetJob() string {
@@ -286,7 +185,7 @@ type GetResponse struct {
 
 func (x *GetResponse) Reset() {
 	*x = GetResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[5]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +197,7 @@ func (x *GetResponse) String() string {
 func (*GetResponse) ProtoMessage() {}
 
 func (x *GetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[5]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +210,7 @@ func (x *GetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResponse.ProtoReflect.Descriptor instead.
 func (*GetResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{5}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetResponse) GetStatus() *v1.JobStatus {
@@ -330,7 +229,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[6]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -342,7 +241,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[6]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -355,7 +254,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{6}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{4}
 }
 
 // ListResponse contains the state of all jobs.
@@ -369,7 +268,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[7]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +280,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[7]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +293,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{7}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListResponse) GetJobs() []*v1.JobStatus {
@@ -415,7 +314,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[8]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +326,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[8]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +339,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{8}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchRequest) GetJob() string {
@@ -461,7 +360,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[9]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +372,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[9]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +385,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{9}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchResponse) GetStatus() *v1.JobStatus {
@@ -509,7 +408,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[10]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -521,7 +420,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[10]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +433,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{10}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CancelRequest) GetJob() string {
@@ -560,7 +459,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[11]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +471,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[11]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +484,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{11}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{9}
 }
 
 // ListExecutorsRequest has no fields yet.
@@ -597,7 +496,7 @@ type ListExecutorsRequest struct {
 
 func (x *ListExecutorsRequest) Reset() {
 	*x = ListExecutorsRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[12]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +508,7 @@ func (x *ListExecutorsRequest) String() string {
 func (*ListExecutorsRequest) ProtoMessage() {}
 
 func (x *ListExecutorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[12]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +521,7 @@ func (x *ListExecutorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListExecutorsRequest.ProtoReflect.Descriptor instead.
 func (*ListExecutorsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{12}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{10}
 }
 
 // ListExecutorsResponse contains the executors that the coordinator knows.
@@ -636,7 +535,7 @@ type ListExecutorsResponse struct {
 
 func (x *ListExecutorsResponse) Reset() {
 	*x = ListExecutorsResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[13]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +547,7 @@ func (x *ListExecutorsResponse) String() string {
 func (*ListExecutorsResponse) ProtoMessage() {}
 
 func (x *ListExecutorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[13]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +560,7 @@ func (x *ListExecutorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListExecutorsResponse.ProtoReflect.Descriptor instead.
 func (*ListExecutorsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{13}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListExecutorsResponse) GetExecutors() []*v1.ExecutorStatus {
@@ -680,7 +579,7 @@ type ListCoordinatorsRequest struct {
 
 func (x *ListCoordinatorsRequest) Reset() {
 	*x = ListCoordinatorsRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[14]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +591,7 @@ func (x *ListCoordinatorsRequest) String() string {
 func (*ListCoordinatorsRequest) ProtoMessage() {}
 
 func (x *ListCoordinatorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[14]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +604,7 @@ func (x *ListCoordinatorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCoordinatorsRequest.ProtoReflect.Descriptor instead.
 func (*ListCoordinatorsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{14}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{12}
 }
 
 // ListCoordinatorsResponse contains the coordinators that the called coordinator knows.
@@ -719,7 +618,7 @@ type ListCoordinatorsResponse struct {
 
 func (x *ListCoordinatorsResponse) Reset() {
 	*x = ListCoordinatorsResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[15]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -731,7 +630,7 @@ func (x *ListCoordinatorsResponse) String() string {
 func (*ListCoordinatorsResponse) ProtoMessage() {}
 
 func (x *ListCoordinatorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[15]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -744,7 +643,7 @@ func (x *ListCoordinatorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCoordinatorsResponse.ProtoReflect.Descriptor instead.
 func (*ListCoordinatorsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{15}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListCoordinatorsResponse) GetCoordinators() []*CoordinatorStatus {
@@ -773,7 +672,7 @@ type CoordinatorStatus struct {
 
 func (x *CoordinatorStatus) Reset() {
 	*x = CoordinatorStatus{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[16]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +684,7 @@ func (x *CoordinatorStatus) String() string {
 func (*CoordinatorStatus) ProtoMessage() {}
 
 func (x *CoordinatorStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[16]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +697,7 @@ func (x *CoordinatorStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoordinatorStatus.ProtoReflect.Descriptor instead.
 func (*CoordinatorStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{16}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CoordinatorStatus) GetId() string {
@@ -849,7 +748,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[17]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +760,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[17]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +773,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{17}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LogsRequest) GetJob() string {
@@ -902,7 +801,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[18]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +813,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[18]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +826,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{18}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LogsResponse) GetLines() []*LogLine {
@@ -950,7 +849,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[19]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +861,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[19]
+	mi := &file_sluice_jobs_v1_jobs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +874,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{19}
+	return file_sluice_jobs_v1_jobs_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LogLine) GetAt() *timestamppb.Timestamp {
@@ -996,12 +895,7 @@ var File_sluice_jobs_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_sluice_jobs_v1_jobs_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/jobs/v1/jobs.proto\x12\x0esluice.jobs.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/job.proto\"W\n" +
-	"\rSubmitRequest\x12,\n" +
-	"\x04spec\x18\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x18\n" +
-	"\arequest\x18\x02 \x01(\tR\arequest\"\"\n" +
-	"\x0eSubmitResponse\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\"\\\n" +
+	"\x19sluice/jobs/v1/jobs.proto\x12\x0esluice.jobs.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/job.proto\"\\\n" +
 	"\x12SubmitExactRequest\x12,\n" +
 	"\x04spec\x18\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\tR\arequest\"'\n" +
@@ -1042,10 +936,9 @@ const file_sluice_jobs_v1_jobs_proto_rawDesc = "" +
 	"\x05lines\x18\x01 \x03(\v2\x17.sluice.jobs.v1.LogLineR\x05lines\"I\n" +
 	"\aLogLine\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text2\xcb\x05\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text2\x82\x05\n" +
 	"\n" +
-	"JobService\x12G\n" +
-	"\x06Submit\x12\x1d.sluice.jobs.v1.SubmitRequest\x1a\x1e.sluice.jobs.v1.SubmitResponse\x12V\n" +
+	"JobService\x12V\n" +
 	"\vSubmitExact\x12\".sluice.jobs.v1.SubmitExactRequest\x1a#.sluice.jobs.v1.SubmitExactResponse\x12>\n" +
 	"\x03Get\x12\x1a.sluice.jobs.v1.GetRequest\x1a\x1b.sluice.jobs.v1.GetResponse\x12A\n" +
 	"\x04List\x12\x1b.sluice.jobs.v1.ListRequest\x1a\x1c.sluice.jobs.v1.ListResponse\x12F\n" +
@@ -1067,66 +960,61 @@ func file_sluice_jobs_v1_jobs_proto_rawDescGZIP() []byte {
 	return file_sluice_jobs_v1_jobs_proto_rawDescData
 }
 
-var file_sluice_jobs_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_sluice_jobs_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_sluice_jobs_v1_jobs_proto_goTypes = []any{
-	(*SubmitRequest)(nil),            // 0: sluice.jobs.v1.SubmitRequest
-	(*SubmitResponse)(nil),           // 1: sluice.jobs.v1.SubmitResponse
-	(*SubmitExactRequest)(nil),       // 2: sluice.jobs.v1.SubmitExactRequest
-	(*SubmitExactResponse)(nil),      // 3: sluice.jobs.v1.SubmitExactResponse
-	(*GetRequest)(nil),               // 4: sluice.jobs.v1.GetRequest
-	(*GetResponse)(nil),              // 5: sluice.jobs.v1.GetResponse
-	(*ListRequest)(nil),              // 6: sluice.jobs.v1.ListRequest
-	(*ListResponse)(nil),             // 7: sluice.jobs.v1.ListResponse
-	(*WatchRequest)(nil),             // 8: sluice.jobs.v1.WatchRequest
-	(*WatchResponse)(nil),            // 9: sluice.jobs.v1.WatchResponse
-	(*CancelRequest)(nil),            // 10: sluice.jobs.v1.CancelRequest
-	(*CancelResponse)(nil),           // 11: sluice.jobs.v1.CancelResponse
-	(*ListExecutorsRequest)(nil),     // 12: sluice.jobs.v1.ListExecutorsRequest
-	(*ListExecutorsResponse)(nil),    // 13: sluice.jobs.v1.ListExecutorsResponse
-	(*ListCoordinatorsRequest)(nil),  // 14: sluice.jobs.v1.ListCoordinatorsRequest
-	(*ListCoordinatorsResponse)(nil), // 15: sluice.jobs.v1.ListCoordinatorsResponse
-	(*CoordinatorStatus)(nil),        // 16: sluice.jobs.v1.CoordinatorStatus
-	(*LogsRequest)(nil),              // 17: sluice.jobs.v1.LogsRequest
-	(*LogsResponse)(nil),             // 18: sluice.jobs.v1.LogsResponse
-	(*LogLine)(nil),                  // 19: sluice.jobs.v1.LogLine
-	(*v1.JobSpec)(nil),               // 20: sluice.model.v1.JobSpec
-	(*v1.JobStatus)(nil),             // 21: sluice.model.v1.JobStatus
-	(*v1.ExecutorStatus)(nil),        // 22: sluice.model.v1.ExecutorStatus
-	(*timestamppb.Timestamp)(nil),    // 23: google.protobuf.Timestamp
+	(*SubmitExactRequest)(nil),       // 0: sluice.jobs.v1.SubmitExactRequest
+	(*SubmitExactResponse)(nil),      // 1: sluice.jobs.v1.SubmitExactResponse
+	(*GetRequest)(nil),               // 2: sluice.jobs.v1.GetRequest
+	(*GetResponse)(nil),              // 3: sluice.jobs.v1.GetResponse
+	(*ListRequest)(nil),              // 4: sluice.jobs.v1.ListRequest
+	(*ListResponse)(nil),             // 5: sluice.jobs.v1.ListResponse
+	(*WatchRequest)(nil),             // 6: sluice.jobs.v1.WatchRequest
+	(*WatchResponse)(nil),            // 7: sluice.jobs.v1.WatchResponse
+	(*CancelRequest)(nil),            // 8: sluice.jobs.v1.CancelRequest
+	(*CancelResponse)(nil),           // 9: sluice.jobs.v1.CancelResponse
+	(*ListExecutorsRequest)(nil),     // 10: sluice.jobs.v1.ListExecutorsRequest
+	(*ListExecutorsResponse)(nil),    // 11: sluice.jobs.v1.ListExecutorsResponse
+	(*ListCoordinatorsRequest)(nil),  // 12: sluice.jobs.v1.ListCoordinatorsRequest
+	(*ListCoordinatorsResponse)(nil), // 13: sluice.jobs.v1.ListCoordinatorsResponse
+	(*CoordinatorStatus)(nil),        // 14: sluice.jobs.v1.CoordinatorStatus
+	(*LogsRequest)(nil),              // 15: sluice.jobs.v1.LogsRequest
+	(*LogsResponse)(nil),             // 16: sluice.jobs.v1.LogsResponse
+	(*LogLine)(nil),                  // 17: sluice.jobs.v1.LogLine
+	(*v1.JobSpec)(nil),               // 18: sluice.model.v1.JobSpec
+	(*v1.JobStatus)(nil),             // 19: sluice.model.v1.JobStatus
+	(*v1.ExecutorStatus)(nil),        // 20: sluice.model.v1.ExecutorStatus
+	(*timestamppb.Timestamp)(nil),    // 21: google.protobuf.Timestamp
 }
 var file_sluice_jobs_v1_jobs_proto_depIdxs = []int32{
-	20, // 0: sluice.jobs.v1.SubmitRequest.spec:type_name -> sluice.model.v1.JobSpec
-	20, // 1: sluice.jobs.v1.SubmitExactRequest.spec:type_name -> sluice.model.v1.JobSpec
-	21, // 2: sluice.jobs.v1.GetResponse.status:type_name -> sluice.model.v1.JobStatus
-	21, // 3: sluice.jobs.v1.ListResponse.jobs:type_name -> sluice.model.v1.JobStatus
-	21, // 4: sluice.jobs.v1.WatchResponse.status:type_name -> sluice.model.v1.JobStatus
-	22, // 5: sluice.jobs.v1.ListExecutorsResponse.executors:type_name -> sluice.model.v1.ExecutorStatus
-	16, // 6: sluice.jobs.v1.ListCoordinatorsResponse.coordinators:type_name -> sluice.jobs.v1.CoordinatorStatus
-	19, // 7: sluice.jobs.v1.LogsResponse.lines:type_name -> sluice.jobs.v1.LogLine
-	23, // 8: sluice.jobs.v1.LogLine.at:type_name -> google.protobuf.Timestamp
-	0,  // 9: sluice.jobs.v1.JobService.Submit:input_type -> sluice.jobs.v1.SubmitRequest
-	2,  // 10: sluice.jobs.v1.JobService.SubmitExact:input_type -> sluice.jobs.v1.SubmitExactRequest
-	4,  // 11: sluice.jobs.v1.JobService.Get:input_type -> sluice.jobs.v1.GetRequest
-	6,  // 12: sluice.jobs.v1.JobService.List:input_type -> sluice.jobs.v1.ListRequest
-	8,  // 13: sluice.jobs.v1.JobService.Watch:input_type -> sluice.jobs.v1.WatchRequest
-	10, // 14: sluice.jobs.v1.JobService.Cancel:input_type -> sluice.jobs.v1.CancelRequest
-	17, // 15: sluice.jobs.v1.JobService.Logs:input_type -> sluice.jobs.v1.LogsRequest
-	12, // 16: sluice.jobs.v1.JobService.ListExecutors:input_type -> sluice.jobs.v1.ListExecutorsRequest
-	14, // 17: sluice.jobs.v1.JobService.ListCoordinators:input_type -> sluice.jobs.v1.ListCoordinatorsRequest
-	1,  // 18: sluice.jobs.v1.JobService.Submit:output_type -> sluice.jobs.v1.SubmitResponse
-	3,  // 19: sluice.jobs.v1.JobService.SubmitExact:output_type -> sluice.jobs.v1.SubmitExactResponse
-	5,  // 20: sluice.jobs.v1.JobService.Get:output_type -> sluice.jobs.v1.GetResponse
-	7,  // 21: sluice.jobs.v1.JobService.List:output_type -> sluice.jobs.v1.ListResponse
-	9,  // 22: sluice.jobs.v1.JobService.Watch:output_type -> sluice.jobs.v1.WatchResponse
-	11, // 23: sluice.jobs.v1.JobService.Cancel:output_type -> sluice.jobs.v1.CancelResponse
-	18, // 24: sluice.jobs.v1.JobService.Logs:output_type -> sluice.jobs.v1.LogsResponse
-	13, // 25: sluice.jobs.v1.JobService.ListExecutors:output_type -> sluice.jobs.v1.ListExecutorsResponse
-	15, // 26: sluice.jobs.v1.JobService.ListCoordinators:output_type -> sluice.jobs.v1.ListCoordinatorsResponse
-	18, // [18:27] is the sub-list for method output_type
-	9,  // [9:18] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	18, // 0: sluice.jobs.v1.SubmitExactRequest.spec:type_name -> sluice.model.v1.JobSpec
+	19, // 1: sluice.jobs.v1.GetResponse.status:type_name -> sluice.model.v1.JobStatus
+	19, // 2: sluice.jobs.v1.ListResponse.jobs:type_name -> sluice.model.v1.JobStatus
+	19, // 3: sluice.jobs.v1.WatchResponse.status:type_name -> sluice.model.v1.JobStatus
+	20, // 4: sluice.jobs.v1.ListExecutorsResponse.executors:type_name -> sluice.model.v1.ExecutorStatus
+	14, // 5: sluice.jobs.v1.ListCoordinatorsResponse.coordinators:type_name -> sluice.jobs.v1.CoordinatorStatus
+	17, // 6: sluice.jobs.v1.LogsResponse.lines:type_name -> sluice.jobs.v1.LogLine
+	21, // 7: sluice.jobs.v1.LogLine.at:type_name -> google.protobuf.Timestamp
+	0,  // 8: sluice.jobs.v1.JobService.SubmitExact:input_type -> sluice.jobs.v1.SubmitExactRequest
+	2,  // 9: sluice.jobs.v1.JobService.Get:input_type -> sluice.jobs.v1.GetRequest
+	4,  // 10: sluice.jobs.v1.JobService.List:input_type -> sluice.jobs.v1.ListRequest
+	6,  // 11: sluice.jobs.v1.JobService.Watch:input_type -> sluice.jobs.v1.WatchRequest
+	8,  // 12: sluice.jobs.v1.JobService.Cancel:input_type -> sluice.jobs.v1.CancelRequest
+	15, // 13: sluice.jobs.v1.JobService.Logs:input_type -> sluice.jobs.v1.LogsRequest
+	10, // 14: sluice.jobs.v1.JobService.ListExecutors:input_type -> sluice.jobs.v1.ListExecutorsRequest
+	12, // 15: sluice.jobs.v1.JobService.ListCoordinators:input_type -> sluice.jobs.v1.ListCoordinatorsRequest
+	1,  // 16: sluice.jobs.v1.JobService.SubmitExact:output_type -> sluice.jobs.v1.SubmitExactResponse
+	3,  // 17: sluice.jobs.v1.JobService.Get:output_type -> sluice.jobs.v1.GetResponse
+	5,  // 18: sluice.jobs.v1.JobService.List:output_type -> sluice.jobs.v1.ListResponse
+	7,  // 19: sluice.jobs.v1.JobService.Watch:output_type -> sluice.jobs.v1.WatchResponse
+	9,  // 20: sluice.jobs.v1.JobService.Cancel:output_type -> sluice.jobs.v1.CancelResponse
+	16, // 21: sluice.jobs.v1.JobService.Logs:output_type -> sluice.jobs.v1.LogsResponse
+	11, // 22: sluice.jobs.v1.JobService.ListExecutors:output_type -> sluice.jobs.v1.ListExecutorsResponse
+	13, // 23: sluice.jobs.v1.JobService.ListCoordinators:output_type -> sluice.jobs.v1.ListCoordinatorsResponse
+	16, // [16:24] is the sub-list for method output_type
+	8,  // [8:16] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_sluice_jobs_v1_jobs_proto_init() }
@@ -1140,7 +1028,7 @@ func file_sluice_jobs_v1_jobs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_jobs_v1_jobs_proto_rawDesc), len(file_sluice_jobs_v1_jobs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

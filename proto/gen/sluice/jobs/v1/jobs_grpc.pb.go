@@ -21,7 +21,6 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	JobService_Submit_FullMethodName           = "/sluice.jobs.v1.JobService/Submit"
 	JobService_SubmitExact_FullMethodName      = "/sluice.jobs.v1.JobService/SubmitExact"
 	JobService_Get_FullMethodName              = "/sluice.jobs.v1.JobService/Get"
 	JobService_List_FullMethodName             = "/sluice.jobs.v1.JobService/List"
@@ -41,11 +40,9 @@ const (
 // that the leader stopped during the call; the client tries again. Other errors have a sluice.model.v1.Failure as their
 // status detail. The standard service grpc.health.v1 reports whether a coordinator is ready.
 type JobServiceClient interface {
-	// Submit submits a job. It returns when the job is durable, before it is planned. A client that retries must set
+	// SubmitExact submits a job. It returns when the job is durable, before it is planned. A client that retries must set
 	// request; without it, a retry can run the job twice. A job with every or compact becomes a schedule, which the other
 	// calls treat as a job.
-	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitResponse, error)
-	// SubmitExact is the same as Submit. Clients call this one, because older coordinators refuse unknown fields only here.
 	SubmitExact(ctx context.Context, in *SubmitExactRequest, opts ...grpc.CallOption) (*SubmitExactResponse, error)
 	// Get returns the state of a job. It may be retried. NOT_FOUND: the coordinator does not know the job.
 	Get(ctx context.Context, in *GetRequest, opts ...grpc.CallOption) (*GetResponse, error)
@@ -73,16 +70,6 @@ type jobServiceClient struct {
 
 func NewJobServiceClient(cc grpc.ClientConnInterface) JobServiceClient {
 	return &jobServiceClient{cc}
-}
-
-func (c *jobServiceClient) Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(SubmitResponse)
-	err := c.cc.Invoke(ctx, JobService_Submit_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
 }
 
 func (c *jobServiceClient) SubmitExact(ctx context.Context, in *SubmitExactRequest, opts ...grpc.CallOption) (*SubmitExactResponse, error) {
@@ -192,11 +179,9 @@ func (c *jobServiceClient) ListCoordinators(ctx context.Context, in *ListCoordin
 // that the leader stopped during the call; the client tries again. Other errors have a sluice.model.v1.Failure as their
 // status detail. The standard service grpc.health.v1 reports whether a coordinator is ready.
 type JobServiceServer interface {
-	// Submit submits a job. It returns when the job is durable, before it is planned. A client that retries must set
+	// SubmitExact submits a job. It returns when the job is durable, before it is planned. A client that retries must set
 	// request; without it, a retry can run the job twice. A job with every or compact becomes a schedule, which the other
 	// calls treat as a job.
-	Submit(context.Context, *SubmitRequest) (*SubmitResponse, error)
-	// SubmitExact is the same as Submit. Clients call this one, because older coordinators refuse unknown fields only here.
 	SubmitExact(context.Context, *SubmitExactRequest) (*SubmitExactResponse, error)
 	// Get returns the state of a job. It may be retried. NOT_FOUND: the coordinator does not know the job.
 	Get(context.Context, *GetRequest) (*GetResponse, error)
@@ -226,9 +211,6 @@ type JobServiceServer interface {
 // pointer dereference when methods are called.
 type UnimplementedJobServiceServer struct{}
 
-func (UnimplementedJobServiceServer) Submit(context.Context, *SubmitRequest) (*SubmitResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Submit not implemented")
-}
 func (UnimplementedJobServiceServer) SubmitExact(context.Context, *SubmitExactRequest) (*SubmitExactResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SubmitExact not implemented")
 }
@@ -272,24 +254,6 @@ func RegisterJobServiceServer(s grpc.ServiceRegistrar, srv JobServiceServer) {
 		t.testEmbeddedByValue()
 	}
 	s.RegisterService(&JobService_ServiceDesc, srv)
-}
-
-func _JobService_Submit_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(SubmitRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(JobServiceServer).Submit(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: JobService_Submit_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(JobServiceServer).Submit(ctx, req.(*SubmitRequest))
-	}
-	return interceptor(ctx, in, info, handler)
 }
 
 func _JobService_SubmitExact_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
@@ -429,10 +393,6 @@ var JobService_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "sluice.jobs.v1.JobService",
 	HandlerType: (*JobServiceServer)(nil),
 	Methods: []grpc.MethodDesc{
-		{
-			MethodName: "Submit",
-			Handler:    _JobService_Submit_Handler,
-		},
 		{
 			MethodName: "SubmitExact",
 			Handler:    _JobService_SubmitExact_Handler,
