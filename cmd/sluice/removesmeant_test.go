@@ -108,7 +108,8 @@ func TestASingleFileIsNotOneOfSeveralInputs(t *testing.T) {
 	s.must("convert a.csv b.csv all.csv")
 	for _, inputs := range []string{"a.csv all.csv b.csv", "'*.csv'"} {
 		job := "convert " + inputs + " all.csv --mode overwrite"
-		s.refusedAlike(job, "--exclude all.csv", "--unique-by")
+		s.refusedAlike(job, "choose another name", "--unique-by")
+		s.wantSaid(s.try(job), "--exclude", false) // the file can have rows that the others lack
 		for _, option := range []string{" --exclude all.csv", " --unique-by id"} {
 			s.must(job + option)
 			s.wantIDs("all.csv", "1", "2")

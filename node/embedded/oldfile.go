@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
@@ -34,9 +33,9 @@ func (f *singleFile) examine(ctx context.Context, fsys vfs.FS) error {
 	case len(found) < 2 || f.old.Input == "":
 		f.warnOfCopy(ctx, fsys)
 	case len(f.spec.UniqueBy) == 0:
-		return model.Failf(model.ReasonUser, "output %s is among the files of the input, so its old rows would be "+
-			"written again: leave it out with --exclude %s, choose another name, or merge the rows by a key with "+
-			"--unique-by", f.spec.Out, quote.Word(path.Base(f.spec.Out)))
+		// To leave the file out of the input is no advice: it can have the only copy of older rows.
+		return model.Failf(model.ReasonUser, "output %s is among the files of the input, so each repetition would add "+
+			"the rows of the others again: choose another name, or merge the rows by a key with --unique-by", f.spec.Out)
 	}
 	if !f.replaces() {
 		return nil

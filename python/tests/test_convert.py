@@ -158,7 +158,7 @@ def test_a_file_is_replaced_only_by_a_complete_one_and_with_overwrite() -> None:
 
 def test_a_file_is_not_read_into_itself_by_a_pattern() -> None:
     cli("convert *.csv all.csv")
-    assert "--exclude all.csv" in cli("convert *.csv all.csv --mode overwrite", code=2)
+    assert "choose another name" in cli("convert *.csv all.csv --mode overwrite", code=2)
     cli("convert *.csv all.csv --mode overwrite --exclude all.csv")
     assert rows("select id from 'all.csv'") == [(4,), (1,), (2,), (3,)]
     assert "--unique-by" in cli("convert all.csv more.csv all.csv --mode overwrite", code=2)
