@@ -63,6 +63,13 @@ func TestJournalOfTheNinthReleaseContinues(t *testing.T) {
 		"bands": 2000, "packed": 6000})
 }
 
+func TestJournalOfTheTenthReleaseContinues(t *testing.T) {
+	testpart.Only(t, "gate")
+	continueJournal(t, "45fae5d1", 19, map[string]int64{
+		"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2, "cells": 3,
+		"bands": 2000, "packed": 6000, "passes": 200000}, `"pass":`)
+}
+
 // continueJournal opens the journal of a release, whose jobs have written some rows, and runs another job. fields show
 // that the sample has the kinds of entries that the release has added.
 func continueJournal(t *testing.T, commit string, newest int, rows map[string]int64, fields ...string) {

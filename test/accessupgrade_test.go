@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// The steps of the changelog for each kind of protection: the processes of the last release are replaced one at a time,
+// With a given token and with the private one, the processes of the last release are replaced one at a time,
 // coordinators first, while its client submits jobs.
 func TestAccessDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
@@ -24,59 +24,47 @@ func TestAccessDuringAnUpgrade(t *testing.T) {
 	if err := os.WriteFile(token, []byte(memberToken), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("token", func(t *testing.T) {
-		t.Parallel()
-		c := startRolling(t, old, "--token-file", token)
-		c.replaceAll([]int{0, 1, 2, 3}, true, "--token-file", token, "--insecure")
-	})
-	t.Run("loopback", func(t *testing.T) {
-		t.Parallel()
-		c := startRolling(t, old) // on loopback, the last release does the same with --insecure
-		c.replaceAll([]int{0, 1, 2, 3}, true, "--insecure")
-		c.replace(3)
-		file := privateTokenFile()
-		c.client = []string{"--token-file", file}
-		c.replaceAll([]int{0, 1, 2}, false)
-		r := startProgram(t, old, commandDeadline, "get", "jobs", "--coordinator", c.addresses[0]).wait()
-		if r.code == 0 || !strings.Contains(r.stderr, "--token-file "+file) {
-			t.Errorf("want the old client to learn the path of the token\n%s", r)
-		}
-	})
+	for name, flags := range map[string][]string{"token": {"--token-file", token}, "loopback": nil} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			startRolling(t, old, flags...).replaceAll()
+		})
+	}
 }
 
 // rolling is a cluster whose processes are replaced one at a time: three coordinators, and an executor with index 3.
 type rolling struct {
 	t         *testing.T
 	old       string   // the program of the client
-	client    []string // its flags
+	flags     []string // of all processes
 	dir       string
 	addresses []string
 	processes [4]*process
 }
 
 func startRolling(t *testing.T, old string, flags ...string) *rolling {
-	c := &rolling{t: t, old: old, client: flags, dir: t.TempDir(),
+	c := &rolling{t: t, old: old, flags: flags, dir: t.TempDir(),
 		addresses: []string{loopback.Address(t), loopback.Address(t), loopback.Address(t), loopback.Address(t)}}
 	for i := range c.processes {
-		c.start(i, old, flags)
+		c.start(i, old)
 	}
 	c.awaitHealth(3)
 	return c
 }
 
-func (c *rolling) start(i int, program string, flags []string) {
+func (c *rolling) start(i int, program string) {
 	all, dir := strings.Join(c.addresses[:3], ","), filepath.Join(c.dir, fmt.Sprint(i))
 	args := []string{"coordinator", "--servers", "3", "--join", all, "--data-dir", dir}
 	if i == 3 {
 		args = []string{"executor", "--coordinator", all, "--temp-dir", dir, "--threads", "1", "--memory-limit", "512MiB"}
 	}
 	c.processes[i] = startProgram(c.t, program, clusterLife,
-		slices.Concat(args, []string{"--listen", c.addresses[i]}, flags)...)
+		slices.Concat(args, []string{"--listen", c.addresses[i]}, c.flags)...)
 }
 
 // ask runs the old client.
 func (c *rolling) ask(args ...string) result {
-	return startProgram(c.t, c.old, commandDeadline, slices.Concat(args, c.client)...).wait()
+	return startProgram(c.t, c.old, commandDeadline, slices.Concat(args, c.flags)...).wait()
 }
 
 func (c *rolling) awaitHealth(i int) {
@@ -88,28 +76,26 @@ func (c *rolling) awaitHealth(i int) {
 }
 
 // replace starts the new program in place of a process.
-func (c *rolling) replace(i int, flags ...string) {
+func (c *rolling) replace(i int) {
 	c.t.Helper()
 	c.processes[i].signal(syscall.SIGTERM)
 	c.processes[i].wait()
-	c.start(i, program, flags)
+	c.start(i, program)
 	c.awaitHealth(i)
 }
 
-// replaceAll replaces processes, and submits a job after each. All jobs must succeed. If the processes keep their key
-// for gossip, a new coordinator must also see the other two.
-func (c *rolling) replaceAll(order []int, gossips bool, flags ...string) {
+// replaceAll replaces the processes, and submits a job after each. All jobs must succeed, and a new coordinator must see
+// the other two.
+func (c *rolling) replaceAll() {
 	c.t.Helper()
 	var jobs []string
-	for _, i := range order {
-		c.replace(i, flags...)
+	for i := range c.processes {
+		c.replace(i)
 		asked := c.addresses[i%3]
-		if gossips {
-			waitFor(c.t, "three coordinators", stateDeadline, func() (bool, string) {
-				r := c.ask("get", "coordinators", "--coordinator", asked)
-				return strings.Count(r.stdout, "follower") == 2 && strings.Count(r.stdout, "leader") == 1, r.String()
-			})
-		}
+		waitFor(c.t, "three coordinators", stateDeadline, func() (bool, string) {
+			r := c.ask("get", "coordinators", "--coordinator", asked)
+			return strings.Count(r.stdout, "follower") == 2 && strings.Count(r.stdout, "leader") == 1, r.String()
+		})
 		file := filepath.Join(c.t.TempDir(), "job.yaml")
 		text := fmt.Sprintf("{input: [%q], out: %q, partition_by: [kind]}", smallData(c.t, 0, 100), file+".out")
 		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {

@@ -27,7 +27,7 @@ import (
 )
 
 // sampledReleases are the commits whose samples are in testdata/released.
-var sampledReleases = []string{"675f2928", "5bd55cf9", "b5b0e890", "3e04a460", "99e2f7df", "87fea119"}
+var sampledReleases = []string{"675f2928", "5bd55cf9", "b5b0e890", "3e04a460", "99e2f7df", "87fea119", "45fae5d1"}
 
 // sampleRows are the rows of the samples and those that the tests add, by id.
 var sampleRows = map[int]string{

@@ -37,10 +37,7 @@ var (
 const listings = "testdata/api"
 
 // removed are the names of the listing that are gone on purpose. The changelog names each. Empty it after a release.
-var removed = []string{
-	"client.JobSpec.Expressions", "*client.JobSpec.Version", "*client.JobSpec.NewerOptions",
-	"*client.JobSpec.OptionsAfter", "*client.JobSpec.PlanChoosesLayout",
-}
+var removed []string
 
 // TestTheReleasedAPIIsKept compares package client with the listing of the last release.
 func TestTheReleasedAPIIsKept(t *testing.T) {

@@ -80,11 +80,7 @@ func TestALostCoordinatorHoldsUpNoUpgrade(t *testing.T) {
 
 func newUpgrade(t *testing.T) *upgrade {
 	old := released.Program(t, filepath.Join("..", ".."))
-	u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
-	for _, n := range slices.Concat(u.coordinators, u.executors) {
-		n.args = append(n.args, "--insecure") // from their next start on, since old processes send no private token
-	}
-	return u
+	return &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
 }
 
 // replaceTwoCoordinators returns the third one. It follows a new leader, and the newest job waits for its replacement.

@@ -44,7 +44,7 @@ func TestReleasedDefaultsRenderTheSameObjects(t *testing.T) {
 // An upgrade fails if it changes a field that Kubernetes keeps constant.
 func TestAnUpgradeChangesNoImmutableField(t *testing.T) {
 	before := objects(t, mustRun(t, "", programs.Find(t, "helm"), "template", "sluice", releasedChart(t), "-n", "data",
-		"--kube-version", "1.34.0"))
+		"--kube-version", "1.34.0", "--set", "insecure=true"))
 	after := render(t, onClaims)
 	immutable := []string{"selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates", "clusterIP"}
 	for _, name := range slices.Sorted(maps.Keys(before)) {

@@ -275,6 +275,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 	w.putFeed()
 	w.put("numbers.avro", avroNumbers(3))
 	w.put("wide.csv", wideRows())
+	w.put("long.csv", longRows())
 
 	address, data, processes := w.startCluster()
 	for _, job := range []string{
@@ -287,6 +288,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 		"--name unique s3://lake/landing --out s3://lake/unique --unique-by shop",
 		"--name cells s3://lake/landing --out s3://lake/cells --format csv --csv-out-delimiter ; --sort-within price",
 		"--name bands s3://lake/wide.csv --out s3://lake/banded --by k -n 4000",
+		"--name passes s3://lake/long.csv --out s3://lake/passes --by id -n 16 --max-scratch 512KiB",
 		"--name packed --out s3://lake/packed -n 1 " + w.filesWithLongPaths(),
 	} {
 		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
@@ -363,4 +365,14 @@ func wideRows() string {
 		}
 	}
 	return b.String() + "\n"
+}
+
+// longRows returns 200,000 rows, whose map outputs have 1 MiB.
+func longRows() string {
+	var b strings.Builder
+	b.WriteString("id,k\n")
+	for row := range 200_000 {
+		fmt.Fprintf(&b, "%d,%d\n", row*7919%1_000_003, row%16)
+	}
+	return b.String()
 }
