@@ -5,6 +5,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // Readers of a bucketed table find the bucket of a file in its name. Spark takes the number after the last _. Hive,
@@ -20,17 +22,17 @@ const (
 	FileBucketsIgnore FileBuckets = "ignore"
 )
 
-// queryID matches the id of a query of Trino, Presto or Athena.
-const queryID = `[0-9]{8}_[0-9]{6}_[0-9]{5}_[a-z0-9]{5}`
+// QueryID matches the id of a query of Trino, Presto or Athena.
+const QueryID = `[0-9]{8}_[0-9]{6}_[0-9]{5}_[a-z0-9]{5}`
 
 var (
 	// leadingBucket finds the number at the beginning of a name. Eight digits are a date: Trino begins the names in a
 	// table without buckets with the id of the query.
 	leadingBucket = regexp.MustCompile(`^([0-9]{1,7})_[0-9]`)
 	// namedBucket finds the bucket in the names of Athena and of old versions of Presto.
-	namedBucket = regexp.MustCompile(`^` + queryID + `(?:_.*)?_bucket-([0-9]+)(?:[-_.].*)?$`)
+	namedBucket = regexp.MustCompile(`^` + QueryID + `(?:_.*)?_bucket-([0-9]+)(?:[-_.].*)?$`)
 	// uniqueBucketFile matches the other names of Trino and Presto, and those that FileIn gives to their buckets.
-	uniqueBucketFile = regexp.MustCompile(`^[0-9]{5,7}_0_.*(` + queryID + `|` + uuidText + `)`)
+	uniqueBucketFile = regexp.MustCompile(`^[0-9]{5,7}_0_.*(` + QueryID + `|` + uuidtext.Pattern + `)`)
 	// hiveFile matches the names of Hive. Their number is that of a task, which is a bucket only in a bucketed table.
 	hiveFile = regexp.MustCompile(`^0[0-9]{5}_[0-9]+([_.].*)?$`)
 )

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // A plain file that loses rows keeps its name, with the UUID of the job before the ending. So it stays at its place
@@ -19,7 +21,7 @@ var (
 		`(?i)(\.(?:snappy|gz|gzip|zstd|zst|lz4|lz4raw|lz4hadoop|br|brotli))?(\.(?:parquet|parq|pq|pqt))` +
 			`(\.(?:snappy|gz|gzip|zstd|zst))?$`)
 	// rewriteMark matches what RewrittenName adds before the ending.
-	rewriteMark = regexp.MustCompile(`\.` + uuidText + `(-[0-9a-f]{16})?$`)
+	rewriteMark = regexp.MustCompile(`\.` + uuidtext.Pattern + `(-[0-9a-f]{16})?$`)
 )
 
 // splitName returns the ending of a file name, and the text before it without the mark of a rewrite.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // BucketFileName is the default pattern of the names of files in a bucketed Spark table.
@@ -29,11 +30,9 @@ func bucketOf(name string) string {
 	return ""
 }
 
-const uuidText = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
-
 // bucketFile matches the names that Spark and Sluice give to files of bucketed tables. Other files have a _ and a
 // number in their names, too, but rarely a UUID as well.
-var bucketFile = regexp.MustCompile(uuidText + `(.*_|_)[0-9]{5,}(\.[^_]*)?$`)
+var bucketFile = regexp.MustCompile(uuidtext.Pattern + `(.*_|_)[0-9]{5,}(\.[^_]*)?$`)
 
 // InSparkBucket reports whether a file name is that of a file in a bucketed Spark table.
 func InSparkBucket(name string) bool {

@@ -66,6 +66,7 @@ func TestACompactionLeavesNamesThatAreData(t *testing.T) {
 	testpart.Only(t, "gate")
 	for names, option := range map[string]string{
 		"ACME BOLT": "--drop-file-names", "2026-03-01 2026-03-02": "--drop-file-names", "eu-U us-U": "--drop-file-names",
+		"600519 000858": "--drop-file-names", "batch_1 batch_2 batch_7": "--drop-file-names",
 		"000000_0 000001_0": "--file-buckets ignore",
 	} {
 		s := newScene(t, "", "")
@@ -88,7 +89,8 @@ func TestACompactionMergesTheNamesOfWritersQuietly(t *testing.T) {
 	for _, names := range []string{
 		"part-00000-U-c000.snappy part-00001-U-c000.snappy", "000000_0 000000_0_copy_1 000000_0_copy_2",
 		"20260302_101500_00012_abcde_U 20260303_000000_00013_abcde_U", "data_0 data_3", "part-0 U-0", "00000000 00000001",
-		"part-U-0 part-U-1", "orders+0+0000000000 orders+1+0000002026", "part-0001 part-0002", "1 2 10",
+		"part-U-0 part-U-1", "orders+0+0000000000 orders+1+0000002026", "part-0001 part-0002", "1 2 3",
+		"cpu-2026-08-26-1787702400 cpu-2026-08-27-1787788800",
 		"events-0007 events-0008", "clicks-1-2026-03-02-00-00-00-U clicks-1-2026-03-03-10-15-00-U part-0",
 	} {
 		s := newScene(t, "", "")

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // The shape of a Coverage. It is durable, as are the hashes.
@@ -64,7 +66,7 @@ func (f File) hash() uint32 {
 }
 
 // uuid matches the part of a file name by which Sluice, Spark and pyarrow distinguish the files of their jobs.
-var uuid = regexp.MustCompile(`[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}`)
+var uuid = regexp.MustCompile(uuidtext.With(`-?`))
 
 // cellsOf returns the cell of a file in each table. Files that are usually added or removed together have the same
 // cells in half of the tables: those of an outermost partition, and those of a job.

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/filenames"
 )
@@ -84,7 +85,7 @@ func arrivedSince(path string, dir fs.FileInfo, since time.Time) bool {
 }
 
 // ownName matches the names that a model.FileName gives: they have a UUID, and the numbers of the task and the file.
-var ownName = lazy.Regexp(strings.NewReplacer("U", `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`, "T", `\d{5}`,
+var ownName = lazy.Regexp(strings.NewReplacer("U", uuidtext.Pattern, "T", `\d{5}`,
 	"F", `\d{3}`).Replace(`(U.*T.*F|T.*U.*F|T.*F.*U).*\.parquet$`))
 
 // isOwnFile reports whether a job of Sluice has published a file. Spark gives the same names, so the footer decides. In

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
-	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -25,9 +25,6 @@ type oldName struct {
 	To   string `json:"to"`
 }
 
-// uniqueName matches the names that no program writes twice.
-var uniqueName = lazy.Regexp(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
-
 // oldNamesOf returns the new files of a job that get the names of old ones. An object cannot be renamed.
 func oldNamesOf(a *commit.StepArgs, added []string) (names []oldName) {
 	if !a.Replacement.ChangesRows || storage.IsURL(a.Conf.Out) {
@@ -36,7 +33,8 @@ func oldNamesOf(a *commit.StepArgs, added []string) (names []oldName) {
 	// The ending of a new name can state another codec, and its beginning is ambiguous if only the old endings differ.
 	exact, byStem := map[string]string{}, map[string][]string{}
 	for _, f := range a.Replacement.Files {
-		if dir, name := path.Split(f.Path); f.Fate == layout.Carried && !uniqueName().MatchString(name) {
+		// No program writes a name with a UUID twice.
+		if dir, name := path.Split(f.Path); f.Fate == layout.Carried && uuidtext.Find(name) == "" {
 			rewritten := dir + model.RewrittenName(name, a.Conf.UUID, nil)
 			stem, _, _ := strings.Cut(rewritten, a.Conf.UUID)
 			exact[rewritten], byStem[stem] = f.Path, append(byStem[stem], f.Path)

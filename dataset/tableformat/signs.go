@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // sign is a name by which a table is recognized.
@@ -28,7 +29,7 @@ var signs = []sign{
 	{Iceberg, "metadata", "", isIcebergMetadata},
 	{Paimon, "snapshot", "snapshot-", pattern(`^snapshot-\d+$`)},
 	{Paimon, "schema", "schema-", pattern(`^schema-\d+$`)},
-	{DuckLake, "", "ducklake-", pattern(`^ducklake-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}[^/]*\.parquet$`)},
+	{DuckLake, "", "ducklake-", pattern(`^ducklake-` + uuidtext.Pattern + `[^/]*\.parquet$`)},
 	{Hive, "", "base_", isTransaction},
 	{Hive, "", "delta_", isTransaction},
 	{Hive, "", "delete_delta_", isTransaction},
@@ -61,7 +62,7 @@ func isIcebergMetadata(name string) bool {
 const versionHint = "version-hint.text"
 
 // numberedMetadata matches the names that catalogs give to the metadata files of Iceberg.
-var numberedMetadata = pattern(`^\d{5,}-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.`)
+var numberedMetadata = pattern(`^\d{5,}-` + uuidtext.Pattern + `\.`)
 
 // IsIcebergFile reports whether a path names a metadata file of an Iceberg table. The suffix alone does not show that,
 // because people also give it to ordinary JSON files.

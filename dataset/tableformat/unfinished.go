@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -14,7 +15,7 @@ const guardPrefix = "incomplete-"
 // the UUID of the job.
 func GuardName(id string) string { return guardPrefix + id + ".parquet" }
 
-var guardName = lazy.Regexp(`^` + guardPrefix + `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.parquet$`)
+var guardName = lazy.Regexp(`^` + guardPrefix + `` + uuidtext.Pattern + `\.parquet$`)
 
 // CheckFinished refuses the files of a Delta table that has no commit yet. A job that skips damaged files would skip
 // the guard, and take a part of the rows for a dataset.

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // kind is what a value looks like, for the comparison of the first record with the others. There are more kinds than
@@ -46,7 +47,7 @@ var forms = []struct {
 	{kindMail, lazy.Regexp(`^[^@\s]+@[^@\s]+\.\pL+$`)},
 	{kindAddress, lazy.Regexp(`^(?:\d{1,3}(?:\.\d{1,3}){3}(?::\d+)?|https?://\S+)$`)},
 	{kindLine, lazy.Regexp(`^\[?\d{4}[-/.]\d\d[-/.]\d\d[T ]` + clock + `\]? \S`)},
-	{kindID, lazy.Regexp(`^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)},
+	{kindID, lazy.Regexp(`(?i)^` + uuidtext.Pattern + `$`)},
 }
 
 // unit is a currency or a percent sign next to a number.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -228,14 +228,12 @@ func inOrder(files []File, in []int) []int {
 	return in
 }
 
-var uuidInName = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
-
 // orderWithinJobs sorts the files of each job by name, in the places that they have. The tasks of a job write at the
 // same time, so only the names show the order of their rows.
 func orderWithinJobs(files []File, in []int) {
 	places := map[string][]int{}
 	for at, i := range in {
-		if uuid := uuidInName.FindString(path.Base(files[i].RelPath)); uuid != "" {
+		if uuid := uuidtext.Find(path.Base(files[i].RelPath)); uuid != "" {
 			places[uuid] = append(places[uuid], at)
 		}
 	}

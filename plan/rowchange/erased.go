@@ -8,10 +8,10 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/input/landing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 )
@@ -32,7 +32,7 @@ func (o *outcome) refuseErasedMarks(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(o.survey.Lacked)) {
 		column := o.survey.Lacked[name]
 		lacking := lists.Filter(winning, func(c model.SplitChunk) bool {
-			return column.Files[c.Path] && !landing.IsNamedLoad(c.Path)
+			return column.Files[c.Path] && !names.IsLoad(c.Path)
 		})
 		if column.Stated || len(lacking) == 0 {
 			continue

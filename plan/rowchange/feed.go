@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan/input/landing"
 )
 
 // This file finds the deletes of a change feed that would be lost without a word.
@@ -20,7 +20,7 @@ import (
 // named so.
 func (p *planner) refuseUnknownMark(ctx context.Context) error {
 	m := p.survey.Schema.UnknownMark
-	isChange := func(f layout.File) bool { return !f.Rewritten && !landing.IsNamedLoad(f.Path) }
+	isChange := func(f layout.File) bool { return !f.Rewritten && !names.IsLoad(f.Path) }
 	if m == nil || !hasStoredRows(p.survey) || !slices.ContainsFunc(p.survey.Files(), isChange) {
 		return nil
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/input/landing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -283,7 +283,7 @@ func rowsOf(s *survey.Survey) (losers.Rows, error) {
 	conf, err := s.Conf(model.ExecutionStaged)
 	conf.Deletes = s.Deletes
 	chunks := slices.DeleteFunc(losers.ChunksOf(s.Files()), func(c model.SplitChunk) bool { return c.Rewritten })
-	order := landing.FeedOrder(lists.Of(chunks, func(c model.SplitChunk) string { return c.Path }), s.InputOf)
+	order := names.Order(lists.Of(chunks, func(c model.SplitChunk) string { return c.Path }), s.InputOf)
 	if s.Job.UniqueByAll() { // the first of equal rows keeps its place, so the order is that in which rows are written
 		order = func(a, b string) int { return s.InputOf[a] - s.InputOf[b] }
 	}

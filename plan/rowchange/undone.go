@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/input/landing"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
@@ -39,15 +39,15 @@ func (p *planner) compareFileTimes(search *losers.Search, input []model.SplitChu
 func (p *planner) timesOf(input []model.SplitChunk) []int64 {
 	newest, expanded := map[string]int64{}, p.sortedAsText(input)
 	return lists.Of(input, func(c model.SplitChunk) int64 {
-		if landing.IsNamedLoad(c.Path) || p.looksLikeLoad(c.Path) {
+		if names.IsLoad(c.Path) || p.looksLikeLoad(c.Path) {
 			c.ModTime = 0
 		}
-		series := landing.WithoutDigits(c.Path)
+		series := names.WithoutDigits(c.Path)
 		place, isExpanded := expanded[series]
 		if !isExpanded {
 			place = p.survey.InputOf[c.Path]
 		}
-		if isExpanded || landing.HasYearLast(c.Path) {
+		if isExpanded || names.HasYearLast(c.Path) {
 			series = c.Path
 		}
 		newest[series] = max(newest[series], int64(place)<<timeBits+time.Unix(0, c.ModTime).UnixMilli())
@@ -60,11 +60,11 @@ func (p *planner) timesOf(input []model.SplitChunk) []int64 {
 func (p *planner) sortedAsText(input []model.SplitChunk) map[string]int {
 	bySeries, first := map[string][]string{}, map[string]int{}
 	for i := 0; i < len(input) && len(p.job.Input) > 1; i++ {
-		series := landing.WithoutDigits(input[i].Path)
+		series := names.WithoutDigits(input[i].Path)
 		bySeries[series] = append(bySeries[series], input[i].Path)
 	}
 	for series, files := range bySeries {
-		if slices.IsSorted(files) && (landing.HasYearLast(files[0]) || !slices.IsSortedFunc(files, landing.FeedOrder(files, nil))) {
+		if slices.IsSorted(files) && (names.HasYearLast(files[0]) || !slices.IsSortedFunc(files, names.Order(files, nil))) {
 			first[series] = p.survey.InputOf[files[0]]
 		}
 	}

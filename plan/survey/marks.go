@@ -7,11 +7,11 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
-	"github.com/sluice-engine/sluice/plan/input/landing"
 )
 
 // This file finds the files of a change feed that lack the marks, which are the columns of the condition for deletes.
@@ -63,7 +63,7 @@ func (s *Survey) checkNullTests(tested []string, lacked map[string][]string, num
 		for _, file := range slices.Sorted(maps.Keys(lacked)) {
 			unmarked := len(lacked[file]) == numMarks
 			switch {
-			case !slices.Contains(lacked[file], name), unmarked && landing.IsNamedLoad(file):
+			case !slices.Contains(lacked[file], name), unmarked && names.IsLoad(file):
 			case unmarked && isFirst:
 				firstLoads = append(firstLoads, file)
 			default:

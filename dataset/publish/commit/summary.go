@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
@@ -19,7 +20,7 @@ var SummaryFiles = []string{"_metadata", "_common_metadata"}
 const EmptyPrefix = "empty-"
 
 // emptyFile matches the results of EmptyFile in a partition or at the top, also of a dataset above the output.
-var emptyFile = regexp.MustCompile(`^(\.\./)*([^/]+=[^/]*/)*empty-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.parquet$`)
+var emptyFile = regexp.MustCompile(`^(\.\./)*([^/]+=[^/]*/)*empty-` + uuidtext.Pattern + `\.parquet$`)
 
 // EmptyFile returns the name of the file that shows the columns of an output without rows. As soon as other files do
 // that, it is removed like a summary.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 const (
@@ -24,7 +25,7 @@ var (
 	contentName  = lazy.Regexp(`\.(parquet|orc|avro|puffin|stats)$`)
 	metadataName = lazy.Regexp(`\.metadata\.json(\.gz)?$`)
 	// spreadName matches the bits of a hash, the UUID of a query, and the number that tells two partitions apart.
-	spreadName = lazy.Regexp(`^([01]+|\d{1,3}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$`)
+	spreadName = lazy.Regexp(`^([01]+|\d{1,3}|` + uuidtext.Pattern + `)$`)
 	// oldHashName matches the hashes of Iceberg before 1.7: four bytes in hexadecimal or in base64.
 	oldHashName = lazy.Regexp(`^([0-9a-f]{8}|[\w-]{5}[AQgw])$`)
 )

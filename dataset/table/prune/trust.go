@@ -7,13 +7,14 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // maxIntegerDigits is the precision up to which Polars stores a decimal as an integer, whose bounds are right.
 const maxIntegerDigits = 18
 
 // engineName matches the names that Sluice, Spark, delta-rs and the libraries of Iceberg give to the files of tables.
-var engineName = lazy.Regexp(`(part-\d+|\d{5}-\d+)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+var engineName = lazy.Regexp(`(part-\d+|\d{5}-\d+)-` + uuidtext.Pattern)
 
 // trustsBounds reports whether the bounds that a table records for a type in a file can exclude that file.
 //

@@ -6,7 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // Goal is what a job clusters for. The layers of another goal are ordinary files.
@@ -14,8 +14,6 @@ type Goal struct {
 	Columns     []string
 	TargetBytes int64
 }
-
-var uuidInName = lazy.Regexp(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
 // Mark returns the UUID for the names of a new layer. Its last eight digits are a hash of the others and of the goal,
 // so a listing shows the layers, in a directory as in a table. The hash is durable.
@@ -27,7 +25,7 @@ func (g Goal) Mark(uuid string) string {
 
 // LayerOf returns the result of Mark in the name of a file, or "".
 func (g Goal) LayerOf(file string) string {
-	if uuid := uuidInName().FindString(path.Base(file)); uuid == g.Mark(uuid) {
+	if uuid := uuidtext.Find(path.Base(file)); uuid == g.Mark(uuid) {
 		return uuid
 	}
 	return ""

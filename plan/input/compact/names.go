@@ -9,12 +9,13 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
@@ -24,55 +25,6 @@ import (
 
 // The name of a file can be data: readers select train-* or AAPL.parquet, and a scheduler writes 2026-03-02.parquet
 // again. A merge loses such names, so a compaction leaves the files, unless it has --drop-file-names.
-
-// mergedName matches the default names of Sluice, which an earlier compaction may have given.
-var mergedName = lazy.Regexp(`^(\d+_0_)?(` + subsetWords + `(` + oneShard + `)?)?` +
-	`part-\d{5,}-[-0-9a-f]{36}(_\d+)?\.c\d{3,}\.`)
-
-// dataNames returns those of the names in a directory that are data. own is the shape of the job's new files.
-func dataNames(dir string, names []string, own nameShape) (data []string) {
-	names = slices.DeleteFunc(slices.Clone(names), mergedName().MatchString)
-	shapes := lists.Of(names, shapeOf)
-	counters := map[string]bool{}
-	continued := continuedDates(dir, names)
-	for i := range shapes {
-		s := &shapes[i]
-		s.dates += continued[names[i]]
-		counters[s.form] = counters[s.form] || s.dates == ""
-	}
-	kinds, hasSources := map[[2]string]bool{}, haveSeveralSources(shapes)
-	var last nameShape
-	for i, s := range shapes {
-		if counters[s.form] {
-			s.dates = ""
-		}
-		if s.form == own.form && s.dates == own.dates {
-			continue
-		}
-		kinds[[2]string{s.words, s.dates}] = true
-		if (!s.isDefault || s.dates != "") && (!s.isUnique || hasSources) {
-			data, last = append(data, names[i]), s
-		}
-	}
-	// A single file can be the latest of a series whose earlier files are merged already.
-	isSeries := len(data) > 1 || (last.isSerial && last.dates == "")
-	if len(kinds) == 1 && isSeries {
-		return nil
-	}
-	return data
-}
-
-// haveSeveralSources reports whether unique names differ in their words, as eu-UUID and us-UUID do. Nothing but these
-// words tells their rows apart.
-func haveSeveralSources(shapes []nameShape) bool {
-	words := map[string]bool{}
-	for _, s := range shapes {
-		if s.isUnique && !s.isDefault {
-			words[s.words] = true
-		}
-	}
-	return len(words) > 1
-}
 
 // findDataNames returns the RelPath of the files whose names are data, in the directories whose files the job can
 // change. A job that is attended leaves fewer. It compares the names of a subset only with each other, because a merge
@@ -90,27 +42,39 @@ func findDataNames(found []parquet.Found, job *compiled.Job, attended bool) map[
 		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !scope.IsDocument(f) {
 			dir, name := path.Split(f.RelPath)
 			groups[group{dir: dir}] = append(groups[group{dir: dir}], name)
-			if g := (group{dir, subsetOf(name)}); attended && g.subset != "" {
+			if g := (group{dir, names.Subset(name)}); attended && g.subset != "" {
 				groups[g] = append(groups[g], name)
 			}
 			fullPaths[dir] = path.Dir(f.Path)
 			numNamed[name]++
 		}
 	}
-	own := shapeOf(job.FileName.Of(0, 0, uuid.Nil.String()))
-	named := map[string]bool{}
-	for g, names := range groups {
-		recurs := attended && numNamed[names[0]] > 1 && strings.Contains(path.Base(g.dir), "=")
-		if len(names) == 1 && (!job.Unify || recurs) {
+	named, isOwn := map[string]bool{}, ownNames(job.FileName)
+	for g, files := range groups {
+		recurs := attended && numNamed[files[0]] > 1 && strings.Contains(path.Base(g.dir), "=")
+		if len(files) == 1 && (!job.Unify || recurs) {
 			continue
 		}
-		for _, name := range dataNames(fullPaths[g.dir], names, own) {
-			if !attended || subsetOf(name) == g.subset {
+		for _, name := range names.Data(fullPaths[g.dir], slices.DeleteFunc(files, isOwn)) {
+			if !attended || names.Subset(name) == g.subset {
 				named[g.dir+name] = true
 			}
 		}
 	}
 	return named
+}
+
+// ownNames returns the test for the names that an earlier compaction with a pattern can have given.
+func ownNames(pattern model.FileName) func(name string) bool {
+	if pattern == "" {
+		return names.IsOwn
+	}
+	shape := func(name string) string {
+		stem, _ := names.Split(name)
+		return names.Shape(strings.Replace(stem, uuidtext.Find(stem), uuid.Nil.String(), 1))
+	}
+	own := shape(pattern.Of(0, 0, uuid.Nil.String()))
+	return func(name string) bool { return names.IsOwn(name) || shape(name) == own }
 }
 
 // noteDataNames adds the note of a schedule for the files that it would merge if they had other names.
@@ -124,15 +88,22 @@ func (s *Selection) noteDataNames(found []parquet.Found, job *compiled.Job) {
 		s.notes = append(s.notes, model.CodeNotCompacted.Note(describeHiveNames(left)))
 	}
 	if left := among(s.named); len(left) > 0 {
-		s.notes = append(s.notes, model.CodeNotCompacted.Notef(
-			"not merged: %s whose names contain a date or a distinctive word, such as %s, because another program may "+
-				"select or replace these files by name",
-			units.Counted(len(left), "file"), slices.Min(left)))
+		s.notes = append(s.notes, noteOnNames(left))
 	}
 }
 
+func noteOnNames(left []string) model.Note {
+	if len(left) == 1 {
+		return model.CodeNotCompacted.Notef("not merged: %s, because another program may select or replace this file by "+
+			"its name", left[0])
+	}
+	return model.CodeNotCompacted.Notef("not merged: %s whose names are data, such as %s, because another program may "+
+		"select or replace these files by name", units.Counted(len(left), "file"), slices.Min(left))
+}
+
 // leaveNamed takes the files whose names would be lost out of a compaction that a user has started. Those that it would
-// have written again get a note, with which the command reports that files wait.
+// have written again get a note, with which the command reports that files wait. The only such file of a
+// directory does not make it wait, unless it needs other columns: one more file does no harm.
 func (s *Selection) leaveNamed(job *compiled.Job) {
 	if len(s.named)+len(s.hiveNamed) == 0 {
 		return
@@ -141,7 +112,11 @@ func (s *Selection) leaveNamed(job *compiled.Job) {
 	for _, group := range s.bySubset(s.mergeable()) {
 		maps.Copy(wanted, lists.Set(chosenOf(s.decideGroup(group, job))))
 	}
-	var data, ofHive []string
+	numNamed := map[string]int{}
+	for name := range s.named {
+		numNamed[path.Dir(name)]++
+	}
+	var data, odd, ofHive []string
 	for i, f := range s.files {
 		// Only the choice among the remaining files finds out whose categories must change.
 		mayChange := job.Unify && f.err == nil && len(category.Of(f.schema, f.keyValue)) > 0
@@ -149,14 +124,20 @@ func (s *Selection) leaveNamed(job *compiled.Job) {
 		case !wanted[i] && !mayChange:
 		case s.hiveNamed[name]:
 			ofHive = append(ofHive, name)
-		case s.named[name]:
+		case !s.named[name]:
+		case numNamed[path.Dir(name)] == 1 && !mayChange && !f.layout.OtherColumns && !f.layout.LateCodes:
+			odd = append(odd, name)
+		default:
 			data = append(data, name)
 		}
 	}
+	if len(odd) > 0 {
+		s.notes = append(s.notes, noteOnNames(odd))
+	}
 	if len(data) > 0 {
-		s.notes = append(s.notes, model.CodeNamesKept.Notef("not compacted: %s with a date or a distinctive word in the "+
-			"name, such as %s, since programs may select or replace files by such names; to merge them anyway, add "+
-			"--drop-file-names", units.Counted(len(data), "file"), slices.Min(data)))
+		s.notes = append(s.notes, model.CodeNamesKept.Notef("not compacted: %s whose names are data, such as %s, since "+
+			"programs may select or replace files by such names; to merge them anyway, add --drop-file-names",
+			units.Counted(len(data), "file"), slices.Min(data)))
 	}
 	if len(ofHive) > 0 {
 		s.notes = append(s.notes, model.CodeNamesKept.Note(describeHiveNames(ofHive)))

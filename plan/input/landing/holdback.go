@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/readlist"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -14,7 +15,7 @@ import (
 // later files from overtaking one that the job cannot read.
 
 // seriesOf is equal for the files of a directory whose names differ only in digits.
-func seriesOf(file string) string { return path.Dir(file) + "/" + WithoutDigits(path.Base(file)) }
+func seriesOf(file string) string { return path.Dir(file) + "/" + names.WithoutDigits(path.Base(file)) }
 
 // HoldBack removes the files from New that have to wait for one that still settles, if the job keeps the order of its
 // feed. It is called again after Unsettled.
@@ -32,15 +33,15 @@ func (r *Run) HoldBack() {
 	}
 	unsettled := lists.Set(r.unread.settling)
 	all := slices.Concat(r.unread.settling, r.newPaths())
-	slices.SortFunc(all, FeedOrder(all, r.inputOf))
+	slices.SortFunc(all, names.Order(all, r.inputOf))
 	waits, waitingSeries := map[string]bool{}, map[string]bool{}
 	var newestRead int64
 	for _, file := range slices.Compact(all) {
 		switch {
-		case unsettled[file] && IsNamedLoad(file):
+		case unsettled[file] && names.IsLoad(file):
 			newestRead = 0
 		case unsettled[file]:
-		case len(waits) == 0 && IsNamedLoad(file): // it can be written long after the first changes
+		case len(waits) == 0 && names.IsLoad(file): // it can be written long after the first changes
 			continue
 		case len(waits) == 0:
 			newestRead = max(newestRead, times[file])
@@ -69,7 +70,7 @@ func (r *Run) noteOnHeld() model.Notes {
 		return nil
 	}
 	return model.Notes{model.CodeFilesLeft.Notef("%s changed too recently (--settle), and this upsert applies files in "+
-		"order, so the next job reads it and %s", slices.MinFunc(r.unread.settling, FeedOrder(r.unread.settling, r.inputOf)),
+		"order, so the next job reads it and %s", slices.MinFunc(r.unread.settling, names.Order(r.unread.settling, r.inputOf)),
 		model.NumberOf(r.unread.held, "later file"))}
 }
 
@@ -81,7 +82,7 @@ func (r *Run) RefuseOvertaking() error {
 		return nil
 	}
 	aside := lists.Of(r.unread.aside, func(a readlist.Aside) string { return a.Path })
-	inFeed := FeedOrder(slices.Concat(aside, r.newPaths()), r.inputOf)
+	inFeed := names.Order(slices.Concat(aside, r.newPaths()), r.inputOf)
 	first := slices.MinFunc(r.unread.aside, func(a, b readlist.Aside) int { return inFeed(a.Path, b.Path) })
 	if !slices.ContainsFunc(r.New, func(f File) bool { return inFeed(first.Path, f.Path) < 0 }) {
 		return nil

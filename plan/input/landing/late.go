@@ -2,12 +2,10 @@ package landing
 
 import (
 	"context"
-	"slices"
 	"sync"
-	"time"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
@@ -17,11 +15,11 @@ import (
 // lastRead has the last file that was read of the paths that differ only in digits, by what these have in common.
 type lastRead struct {
 	mu   sync.Mutex
-	keys map[string]string // see sortKey
+	keys map[string]string // see names.SortKey
 }
 
 func (l *lastRead) add(file string) {
-	series, key := WithoutDigits(file), sortKey(file)
+	series, key := names.WithoutDigits(file), names.SortKey(file)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.keys == nil {
@@ -36,9 +34,9 @@ func (r *Run) Overtaken(ctx context.Context, p Planner) (late map[string]bool, l
 	bySeries := map[string][]string{}
 	for i := range r.New {
 		file := r.New[i].Path
-		series := WithoutDigits(file)
+		series := names.WithoutDigits(file)
 		// A file that has an entry is read again because an option says so.
-		if _, listed := r.zones.find(r.List, file); !listed && sortKey(file) < r.lastRead.keys[series] {
+		if _, listed := r.zones.find(r.List, file); !listed && names.SortKey(file) < r.lastRead.keys[series] {
 			bySeries[series] = append(bySeries[series], file)
 		}
 	}
@@ -49,7 +47,7 @@ func (r *Run) Overtaken(ctx context.Context, p Planner) (late map[string]bool, l
 		if e, unchanged := r.unchanged(f); !unchanged || !e.State.HasRows() {
 			return nil
 		}
-		return lists.Filter(bySeries[WithoutDigits(f.Path)], func(file string) bool { return countsUp(file, f.Path) })
+		return lists.Filter(bySeries[names.WithoutDigits(f.Path)], func(file string) bool { return names.CountsUp(file, f.Path) })
 	}
 	listed, err := p.List(ctx, r.job.Input, func(f parquet.Found) bool { return len(overtakenBy(f)) > 0 })
 	late = map[string]bool{}
@@ -66,26 +64,4 @@ func (r *Run) Overtaken(ctx context.Context, p Planner) (late map[string]bool, l
 		}
 	}
 	return late, later, err
-}
-
-// counter matches a number, or a date that begins with its year, together with the numbers that follow it.
-var counter = lazy.Regexp(`(?:19|20)\d\d(?:[-_./]?|/month=)[01]\d(?:(?:[-_./:T ]?|/day=|/hour=)\d+)*|\d+`)
-
-// countsUp reports whether two paths that differ only in digits prove their order: they differ in one number or
-// time, which is greater in the second. With two numbers, or with a date such as 31052024, their arrival is the better evidence.
-func countsUp(first, second string) bool {
-	a, b := counter().FindAllString(first, -1), counter().FindAllString(second, -1)
-	if len(a) != len(b) {
-		return false
-	}
-	differing := lists.Filter(lists.Indexes(len(a)), func(i int) bool { return a[i] != b[i] })
-	return len(differing) == 1 && !endsWithYear(a[differing[0]]) && sortKey(first) < sortKey(second)
-}
-
-// endsWithYear reports whether a number can be a date that does not sort by its age.
-func endsWithYear(number string) bool {
-	return slices.ContainsFunc([]string{"02012006", "01022006", "020106", "010206"}, func(layout string) bool {
-		_, err := time.Parse(layout, number)
-		return err == nil
-	})
 }

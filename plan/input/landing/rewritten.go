@@ -3,11 +3,12 @@ package landing
 import (
 	"context"
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/readlist"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // Origin is where the rows of a job's files were before, within the dataset that the job writes. It is part of the
@@ -22,21 +23,25 @@ const (
 	AnyDirectory  Origin = "8c0e"
 )
 
-var markedUUID = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-(8c0[de])-[0-9a-f]{4}-[0-9a-f]{12}`)
+// The place of the origin in the text of a UUID.
+const originFrom, originTo, uuidLength = 14, 18, 36
+
+var anyUUID = lazy.Regexp(uuidtext.Pattern)
 
 // Mark returns a UUID that has the origin.
 func (o Origin) Mark(uuid string) string {
-	const from, to, length = 14, 18, 36
-	if o == Outside || len(uuid) != length {
+	if o == Outside || len(uuid) != uuidLength {
 		return uuid
 	}
-	return uuid[:from] + string(o) + uuid[to:]
+	return uuid[:originFrom] + string(o) + uuid[originTo:]
 }
 
 // OriginOf returns the origin in the name of a file.
 func OriginOf(file string) Origin {
-	if m := markedUUID.FindStringSubmatch(path.Base(file)); m != nil {
-		return Origin(m[1])
+	for _, uuid := range anyUUID().FindAllString(path.Base(file), -1) {
+		if o := Origin(uuid[originFrom:originTo]); o == SameDirectory || o == AnyDirectory {
+			return o
+		}
 	}
 	return Outside
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/readlist"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/plan/compiled"
@@ -156,7 +157,7 @@ func (c *comparison) isDeliveredAgain(f candidate) bool {
 	wasCompressed := f.compressed && q.goneVersions[readlist.VersionHash(int64(f.size), f.ModTime, "")]
 	// 05-03/prices.csv follows 05-01/prices.csv, but backup/prices.csv is a copy.
 	namesake := q.names[path.Base(stem)]
-	isCopy := q.stems[stem] || (namesake != "" && WithoutDigits(namesake) != WithoutDigits(stem))
+	isCopy := q.stems[stem] || (namesake != "" && names.WithoutDigits(namesake) != names.WithoutDigits(stem))
 	return !isCopy && !wasCompressed && !q.wasMoved(f.File) && !c.hasEarlierName(f.File)
 }
 

@@ -6,11 +6,10 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
@@ -22,10 +21,6 @@ import (
 
 // A key or a condition describes the rows of one dataset. In a folder of several it would also select rows of the
 // others: customer 7 would be a duplicate of order 7.
-
-// valueName matches the names of directories that divide one dataset without a column: numbers, dates and their parts.
-var valueName = lazy.Regexp(`(?i)^(\d[thz]?|[-+_.: ]|%3a|[qw]\d|jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|` +
-	`july?|aug(ust)?|sep(tember)?|oct(ober)?|(nov|dec)(ember)?)+$`)
 
 // OneDataset refuses the output of a job by key or condition if it is a pattern, or a folder of datasets. files
 // are its data files. A dataset whose directories and files differ only in numbers and dates costs no request.
@@ -128,7 +123,7 @@ type folder map[string][]parquet.Found
 // memberOf returns the directories of a file that can name a dataset: orders for 2024/orders/day=1/a.parquet.
 func memberOf(file string) string {
 	isNoName := func(dir string) bool {
-		return strings.Contains(dir, "=") || valueName().MatchString(dir) || filenames.Of(dir, true) != filenames.Data
+		return strings.Contains(dir, "=") || names.IsValue(dir) || filenames.Of(dir, true) != filenames.Data
 	}
 	return path.Join(slices.DeleteFunc(strings.Split(path.Dir(file), "/"), isNoName)...)
 }
@@ -144,11 +139,11 @@ func (f folder) directory(name string) string {
 
 // isNumbered reports whether the names of all members differ only in digits, as batch1 and batch2 do.
 func (f folder) isNumbered() bool {
-	names := map[string]bool{}
+	series := map[string]bool{}
 	for name := range f {
-		names[strings.Join(strings.FieldsFunc(name, unicode.IsDigit), "")] = true
+		series[names.WithoutDigits(name)] = true
 	}
-	return len(names) == 1
+	return len(series) == 1
 }
 
 // separate returns a member that is a dataset of its own, and what shows that; "" if all are one dataset.

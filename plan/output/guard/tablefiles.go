@@ -7,11 +7,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -26,16 +26,8 @@ import (
 // maxJudged limits the subdirectories whose footers are read. A table in each partition shows in any of them.
 const maxJudged = 32
 
-var (
-	// randomPart matches a UUID, a hash, or the id of a query of Trino in the name of a file.
-	randomPart = lazy.Regexp(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{16,}|\d{8}_\d{6}_\d{5}_\w{5}`)
-	// plainWord matches the words in names of files that say nothing about their rows.
-	plainWord = lazy.Regexp(`^(part|data|file|batch|chunk|tid|old|new|before|after|first|second|` +
-		`legacy|current|latest|previous|backfill|` +
-		`(mon|tues|wednes|thurs|fri|satur|sun)day|parquet|parq|pq|csv|(nd)?json|arrow|snappy|zstd?|gz|gzip|lz|raw)$`)
-	// numberedName matches names such as t1 and table2, which can be tables as well as the parts of one.
-	numberedName = lazy.Regexp(`^\pL+\d\d?\.`)
-)
+// numberedName matches names such as t1 and table2, which can be tables as well as the parts of one.
+var numberedName = lazy.Regexp(`^\pL+\d\d?\.`)
 
 // checkTableFiles refuses a folder with a file for each table, such as orders.parquet and customers.parquet. It judges
 // some of all data files of the output.
@@ -167,15 +159,4 @@ func recurringSubjects(ctx context.Context, fsys vfs.FS, job *compiled.Job,
 	return recurs, nil
 }
 
-// subjectOf returns the words in the name of a file that can name a table: orders for orders-2024-may.parquet.
-func subjectOf(file string) string {
-	name := strings.ToLower(path.Base(file))
-	if strings.HasPrefix(name, "part-") { // most files of large datasets, which are spared the patterns
-		return ""
-	}
-	name = randomPart().ReplaceAllString(name, " ")
-	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
-	return strings.Join(slices.DeleteFunc(words, func(word string) bool {
-		return plainWord().MatchString(word) || valueName().MatchString(word)
-	}), " ")
-}
+func subjectOf(file string) string { return names.Subject(path.Base(file)) }

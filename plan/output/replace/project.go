@@ -3,10 +3,10 @@ package replace
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -18,9 +18,6 @@ import (
 // sourceSuffixes are those of programs and notebooks, in lower case. The manual lists them.
 var sourceSuffixes = lists.Set(strings.Fields(`.py .ipynb .r .rmd .qmd .jl .sql .scala .java .kt .go .rs .c .cc .cpp .h
 	.cs .js .ts .rb .php .sh .ps1 .sas`))
-
-// ownName matches the names of model.DefaultFileName.
-var ownName = regexp.MustCompile(`^part-\d{5,}-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(_\d+)?\.c\d{3,}\.`)
 
 // checkNoProject refuses to overwrite a directory that is more than one dataset. read are the files that the job reads.
 func checkNoProject(out string, old []layout.OldFile, read map[string]layout.OldFile) error {
@@ -58,15 +55,15 @@ func projectIn(old []layout.OldFile, read map[string]layout.OldFile) (what, them
 // datasetOf returns the directory of another dataset of Sluice that a file of an output shows, or "".
 func datasetOf(file string) string {
 	dir, name := path.Split(file)
-	names := strings.Split(dir, "/")
-	if i := slices.IndexFunc(names, func(n string) bool { return strings.Contains(n, "=") }); i >= 0 {
-		names = names[:i]
+	levels := strings.Split(dir, "/")
+	if i := slices.IndexFunc(levels, func(n string) bool { return strings.Contains(n, "=") }); i >= 0 {
+		levels = levels[:i]
 	}
-	dataset := path.Join(names...)
+	dataset := path.Join(levels...)
 	if dataset == "" || filenames.Classify(dir) != filenames.Data {
 		return ""
 	}
-	if ownName.MatchString(name) || publish.IsMarker(name) || commit.IsEmptyFile(name) {
+	if names.IsOwn(name) || publish.IsMarker(name) || commit.IsEmptyFile(name) {
 		return dataset
 	}
 	return ""

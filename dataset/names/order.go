@@ -1,37 +1,38 @@
-package landing
+package names
 
 import (
 	"cmp"
 	"path"
+	"slices"
 	"strings"
-	"unicode"
+	"time"
 
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/uuidtext"
 )
 
 // This file has the order of a feed, which decides the "later" row of a key, and which files wait for an unread one.
 
-// IsNamedLoad reports whether a file has the name that AWS DMS gives to the rows from before all changes.
-func IsNamedLoad(file string) bool { return strings.HasPrefix(path.Base(file), "LOAD") }
+// IsLoad reports whether a file has the name that AWS DMS gives to the rows from before all changes.
+func IsLoad(file string) bool { return strings.HasPrefix(path.Base(file), "LOAD") }
 
-// FeedOrder returns a function that compares the places of two files in a feed: by their inputs, then with first loads
+// Order returns a function that compares the places of two files in a feed: by their inputs, then with first loads
 // first, and then by their paths with 9.csv before 10.csv, and 31-05-2024.csv before 01-06-2024.csv. The name alone
 // makes a first load, since the columns of a file that is still being written are not known. It compares only files.
-func FeedOrder(files []string, inputOf map[string]int) func(a, b string) int {
+func Order(files []string, inputOf map[string]int) func(a, b string) int {
 	keys := make(map[string]string, len(files))
 	for file, dated := range withYearsFirst(files) {
-		keys[file] = sortKey(dated)
+		keys[file] = SortKey(dated)
 	}
 	return func(a, b string) int {
-		return cmp.Or(cmp.Compare(inputOf[a], inputOf[b]), lists.TrueFirst(IsNamedLoad(a), IsNamedLoad(b)),
+		return cmp.Or(cmp.Compare(inputOf[a], inputOf[b]), lists.TrueFirst(IsLoad(a), IsLoad(b)),
 			strings.Compare(keys[a], keys[b]), strings.Compare(a, b))
 	}
 }
 
 var (
-	digits = lazy.Regexp(`[0-9]+`)
-	word   = lazy.Regexp(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]+`)
+	sortedWord = lazy.Regexp(`(?i:` + uuidtext.Pattern + `)|[[:alnum:]]+`)
 	// wideNumber matches the counters of a fixed width that have letters among their digits: positions in a log in
 	// hexadecimal, ULIDs and UUIDs. Their runs of decimal digits mean nothing.
 	wideNumber = lazy.Regexp(`^(?:(?:[[:xdigit:]]{8})+|0[0-9A-Z]{25}|.*-.*)$`)
@@ -39,14 +40,14 @@ var (
 	download = lazy.Regexp(` ?\(([0-9]+)\)\.`)
 )
 
-// sortKey returns a text that sorts like a path in which numbers are compared by their values.
-func sortKey(file string) string {
+// SortKey returns a text that sorts like a path in which numbers are compared by their values.
+func SortKey(file string) string {
 	number := func(n string) string {
 		n = strings.TrimLeft(n, "0")
 		return "0" + string(rune(len(n))) + n
 	}
 	file = download().ReplaceAllString(file, "/$1.") // the slash follows the dot of the name without a number
-	return word().ReplaceAllStringFunc(file, func(w string) string {
+	return sortedWord().ReplaceAllStringFunc(file, func(w string) string {
 		if wideNumber().MatchString(w) {
 			return number(strings.ReplaceAll(w, "-", ""))
 		}
@@ -92,7 +93,25 @@ func withYearsFirst(files []string) map[string]string {
 	return dated
 }
 
-// WithoutDigits is equal for the paths that differ only in digits.
-func WithoutDigits(file string) string {
-	return strings.Join(strings.FieldsFunc(file, unicode.IsDigit), "")
+// counter matches a number, or a date that begins with its year, together with the numbers that follow it.
+var counter = lazy.Regexp(`(?:19|20)\d\d(?:[-_./]?|/month=)[01]\d(?:(?:[-_./:T ]?|/day=|/hour=)\d+)*|\d+`)
+
+// CountsUp reports whether two paths that differ only in digits prove their order: they differ in one number or
+// time, which is greater in the second. With two numbers, or with a date such as 31052024, their arrival is the better
+// evidence.
+func CountsUp(first, second string) bool {
+	a, b := counter().FindAllString(first, -1), counter().FindAllString(second, -1)
+	if len(a) != len(b) {
+		return false
+	}
+	differing := lists.Filter(lists.Indexes(len(a)), func(i int) bool { return a[i] != b[i] })
+	return len(differing) == 1 && !endsWithYear(a[differing[0]]) && SortKey(first) < SortKey(second)
+}
+
+// endsWithYear reports whether a number can be a date that does not sort by its age.
+func endsWithYear(number string) bool {
+	return slices.ContainsFunc([]string{"02012006", "01022006", "020106", "010206"}, func(layout string) bool {
+		_, err := time.Parse(layout, number)
+		return err == nil
+	})
 }

@@ -1,4 +1,4 @@
-package landing
+package names
 
 import (
 	"slices"
@@ -23,11 +23,11 @@ func TestTheOrderOfAFeed(t *testing.T) {
 	} {
 		got := slices.Clone(want)
 		slices.Reverse(got)
-		if slices.SortFunc(got, FeedOrder(got, nil)); !slices.Equal(got, want) {
+		if slices.SortFunc(got, Order(got, nil)); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	if FeedOrder([]string{"9.csv", "LOAD1.csv"}, map[string]int{"LOAD1.csv": 1})("9.csv", "LOAD1.csv") >= 0 {
+	if Order([]string{"9.csv", "LOAD1.csv"}, map[string]int{"LOAD1.csv": 1})("9.csv", "LOAD1.csv") >= 0 {
 		t.Error("the order of the inputs should come first")
 	}
 }
@@ -41,7 +41,7 @@ func TestWhichNamesProveTheirOrder(t *testing.T) {
 		{"shop1_2026-03-02.csv", "shop2_2026-03-01.csv"}: false, {"01062024.csv", "31052024.csv"}: false,
 		{"20012024.csv", "20022024.csv"}: false, {"01-06-2024.csv", "31-05-2024.csv"}: false,
 	} {
-		if got := countsUp(pair[0], pair[1]); got != want {
+		if got := CountsUp(pair[0], pair[1]); got != want {
 			t.Errorf("%q: got %t, want %t", pair, got, want)
 		}
 	}
