@@ -351,9 +351,14 @@ type AttemptID = model.AttemptID
 //		Path  string
 //		Rows  int64 // according to its footer; 0 if the footer cannot be read
 //		Error string
+//		// Values are the parts of Error that come from the data.
+//		Values Values
 //		// Unreached is set in the report of an attempt that was refused the bytes of the file. They can be intact.
 //		Unreached bool
 //	}
+//
+//	// Note returns the note that the file is left out.
+//	func (f BadFile) Note() Note
 type BadFile = model.BadFile
 
 // BadRecords count the records of text that did not fit their schema. First are some of them.
@@ -363,6 +368,8 @@ type BadFile = model.BadFile
 //		Nulled  int64 // records with values that became null
 //		Values  int64 // those values
 //		First   []string
+//		// FirstValues are the parts of First that come from the data.
+//		FirstValues Values
 //		// Rescued are the records with texts in RescuedColumn, and RescuedValues these texts.
 //		Rescued       int64
 //		RescuedValues int64
@@ -749,6 +756,10 @@ type Export = model.Export
 //		Reason  Reason
 //		Message string
 //		Fetch   *FetchFailed
+//		// Command is the command line that the message recommends; "" for none. Message contains it, too.
+//		Command string
+//		// Values are the parts of Message that come from the data.
+//		Values Values
 //		// Code is set for the few failures that a program treats differently from the others with their reason.
 //		Code Code
 //		// Type is "COLUMN=TYPE" with the type that a column of text needs, if the type that was inferred does not hold a
@@ -767,6 +778,9 @@ type Export = model.Export
 //
 //	// HasCode reports whether the failure, which may be nil, has a code.
 //	func (f *Failure) HasCode(c Code) bool
+//
+//	// Quotes returns Values.
+//	func (f *Failure) Quotes() string
 //
 //	// Unwrap returns the cause of the failure. It is nil in other processes than the one in which the failure occurred.
 //	func (f *Failure) Unwrap() error
@@ -1572,6 +1586,8 @@ const (
 //		Text     string
 //		// Command is the job that the note proposes, as a command line; "" for none. Text contains it, too.
 //		Command string
+//		// Values are the parts of Text that come from the data.
+//		Values Values
 //		// Quiet states that the note only repeats what the user has said. Output for people leaves it out.
 //		Quiet bool
 //	}
@@ -1584,6 +1600,9 @@ const (
 //
 //	// QuietIf returns the note with Quiet, if the user has stated what it says.
 //	func (n Note) QuietIf(stated bool) Note
+//
+//	// Quoting returns the note with those of some values that its text has.
+//	func (n Note) Quoting(values Values) Note
 //
 //	// String returns the line of the note in a list of strings: a warning begins with "warning: ".
 //	func (n Note) String() string
@@ -1954,6 +1973,10 @@ type Seed = model.Seed
 //	type SetAside struct {
 //		Path string
 //		Why  string
+//		// Command is the command line that Why recommends. If it applies to several files, only the first one has it.
+//		Command string
+//		// Values are the parts of Why that come from the data.
+//		Values Values
 //	}
 type SetAside = model.SetAside
 
@@ -2256,6 +2279,21 @@ const (
 //		Bytes int64
 //	}
 type ValueSize = model.ValueSize
+
+// Values are the parts of a message that come from the user's data, as the message prints them, one on each line. It is
+// a string so that failures and notes can be compared.
+//
+//	type Values string
+//
+//	// Hide returns a text with NotShown in place of the values.
+//	func (vs Values) Hide(text string) string
+//
+//	// In returns the values that a text has.
+//	func (vs Values) In(text string) Values
+//
+//	// With returns the values and some others.
+//	func (vs Values) With(others ...Values) Values
+type Values = model.Values
 
 // VerifyLevel selects how the new files are checked before they are published.
 //

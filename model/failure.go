@@ -65,6 +65,10 @@ type Failure struct {
 	Reason  Reason       `json:"reason"`
 	Message string       `json:"message"`
 	Fetch   *FetchFailed `json:"fetch,omitempty"`
+	// Command is the command line that the message recommends; "" for none. Message contains it, too.
+	Command string `json:"command,omitempty"`
+	// Values are the parts of Message that come from the data.
+	Values Values `json:"values,omitempty"`
 	// Code is set for the few failures that a program treats differently from the others with their reason.
 	Code Code `json:"code,omitempty"`
 	// Type is "COLUMN=TYPE" with the type that a column of text needs, if the type that was inferred does not hold a
@@ -102,6 +106,14 @@ func (f *Failure) WithCode(c Code) *Failure {
 	return f
 }
 
+// Quotes returns Values.
+func (f *Failure) Quotes() string {
+	if f == nil {
+		return ""
+	}
+	return string(f.Values)
+}
+
 // HasCode reports whether the failure, which may be nil, has a code.
 func (f *Failure) HasCode(c Code) bool { return f != nil && f.Code == c }
 
@@ -111,17 +123,22 @@ func (f *Failure) Unwrap() error { return f.cause }
 // Failf makes a failure from a reason and a message; %w keeps the cause.
 func Failf(r Reason, format string, a ...any) *Failure {
 	err := fmt.Errorf(format, a...)
-	return &Failure{Reason: r, Message: redact.URLs(err.Error()), cause: errors.Unwrap(err)}
+	f := &Failure{Reason: r, Message: redact.URLs(err.Error()), cause: errors.Unwrap(err)}
+	f.Values = Values(redact.URLs(string(valuesAmong(format, a))))
+	f.Command = redact.URLs(commandAmong(a))
+	return f
 }
 
 // AsFailure returns the failure in err's chain with err's full text, or wraps err as otherwise.
 func AsFailure(err error, otherwise Reason) *Failure {
-	message := redact.URLs(err.Error())
-	if f, ok := errors.AsType[*Failure](err); ok {
-		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, Stale: f.Stale,
-			Code: f.Code, Unreached: f.Unreached, cause: err}
+	f := Failure{Reason: otherwise}
+	if inner, ok := errors.AsType[*Failure](err); ok {
+		f = *inner
 	}
-	return &Failure{Reason: otherwise, Message: message, cause: err}
+	f.Message, f.cause = redact.URLs(err.Error()), err
+	f.Values = Values(redact.URLs(string(ValuesOf(err))))
+	f.Command = redact.URLs(commandOf(err))
+	return &f
 }
 
 // IsDamage reports whether an error is due to the content of a file. Another attempt does not help then, but a job can

@@ -180,6 +180,8 @@ type BadRecords struct {
 	Nulled  int64    `json:"nulled,omitempty"`        // records with values that became null
 	Values  int64    `json:"nulled_values,omitempty"` // those values
 	First   []string `json:"first,omitempty"`
+	// FirstValues are the parts of First that come from the data.
+	FirstValues Values `json:"first_values,omitempty"`
 	// Rescued are the records with texts in RescuedColumn, and RescuedValues these texts.
 	Rescued       int64 `json:"rescued,omitempty"`
 	RescuedValues int64 `json:"rescued_values,omitempty"`
@@ -200,6 +202,7 @@ func (b *BadRecords) Add(o BadRecords) {
 	b.RescuedValues += o.RescuedValues
 	for _, text := range o.First[:min(len(o.First), maxBadRecords-len(b.First))] {
 		b.First = append(b.First, text[:min(len(text), maxBadRecordBytes)])
+		b.FirstValues = b.FirstValues.With(o.FirstValues.In(text))
 	}
 }
 

@@ -58,6 +58,10 @@ type LandingReceipt struct {
 type SetAside struct {
 	Path string `json:"path"`
 	Why  string `json:"why"`
+	// Command is the command line that Why recommends. If it applies to several files, only the first one has it.
+	Command string `json:"command,omitempty"`
+	// Values are the parts of Why that come from the data.
+	Values Values `json:"values,omitempty"`
 }
 
 // SettleTime returns how long a file must be unchanged before a job with New reads it.

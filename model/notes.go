@@ -38,6 +38,8 @@ type Note struct {
 	Text     string   `json:"text"`
 	// Command is the job that the note proposes, as a command line; "" for none. Text contains it, too.
 	Command string `json:"command,omitempty"`
+	// Values are the parts of Text that come from the data.
+	Values Values `json:"values,omitempty"`
 	// Quiet states that the note only repeats what the user has said. Output for people leaves it out.
 	Quiet bool `json:"quiet,omitempty"`
 }
@@ -48,7 +50,9 @@ func (c Code) Note(text string) Note {
 }
 
 // Notef is Note with a format.
-func (c Code) Notef(format string, a ...any) Note { return c.Note(fmt.Sprintf(format, a...)) }
+func (c Code) Notef(format string, a ...any) Note {
+	return c.Note(fmt.Sprintf(format, a...)).Quoting(valuesAmong(format, a)).Proposing(commandAmong(a))
+}
 
 // Warning returns a warning with the code.
 func (c Code) Warning(text string) Note {
@@ -56,7 +60,9 @@ func (c Code) Warning(text string) Note {
 }
 
 // Warningf is Warning with a format.
-func (c Code) Warningf(format string, a ...any) Note { return c.Warning(fmt.Sprintf(format, a...)) }
+func (c Code) Warningf(format string, a ...any) Note {
+	return c.Warning(fmt.Sprintf(format, a...)).Quoting(valuesAmong(format, a)).Proposing(commandAmong(a))
+}
 
 // Notes returns a note with the code for each text.
 func (c Code) Notes(texts []string) Notes { return lists.Of(texts, c.Note) }
@@ -64,6 +70,12 @@ func (c Code) Notes(texts []string) Notes { return lists.Of(texts, c.Note) }
 // Proposing returns the note with the command that its text recommends.
 func (n Note) Proposing(command string) Note {
 	n.Command = command
+	return n
+}
+
+// Quoting returns the note with those of some values that its text has.
+func (n Note) Quoting(values Values) Note {
+	n.Values = n.Values.With(values.In(n.Text))
 	return n
 }
 

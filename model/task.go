@@ -451,9 +451,19 @@ type BadFile struct {
 	Path  string `json:"path"`
 	Rows  int64  `json:"rows"` // according to its footer; 0 if the footer cannot be read
 	Error string `json:"error"`
+	// Values are the parts of Error that come from the data.
+	Values Values `json:"values,omitempty"`
 	// Unreached is set in the report of an attempt that was refused the bytes of the file. They can be intact.
 	Unreached bool `json:"-"`
 }
+
+// BadFileOf returns the entry for a file that is skipped because of an error.
+func BadFileOf(path string, err error) BadFile {
+	return BadFile{Path: path, Error: err.Error(), Values: ValuesOf(err)}
+}
+
+// Note returns the note that the file is left out.
+func (f BadFile) Note() Note { return CodeFileDamaged.Note("left out: " + f.Error).Quoting(f.Values) }
 
 // MaxBadFiles is the maximum number of bad files in a receipt.
 const MaxBadFiles = 1000

@@ -212,7 +212,8 @@ func partitionValues(ctx context.Context, s *survey.Survey) ([]layout.ColumnValu
 // notesOnAside describes the files that a job would set aside.
 func notesOnAside(r *model.LandingReceipt) (notes model.Notes) {
 	for _, a := range r.SetAside {
-		notes = append(notes, model.CodeSetAside.Notef("set aside: %s: %s", a.Path, a.Why))
+		why := model.Phrase{Text: a.Why, Values: a.Values, Command: a.Command}
+		notes = append(notes, model.CodeSetAside.Notef("set aside: %s: %s", a.Path, why))
 	}
 	if more := r.NumSetAside - int64(len(r.SetAside)); more > 0 {
 		notes = append(notes, model.CodeSetAside.Notef("set aside: %d more files", more))

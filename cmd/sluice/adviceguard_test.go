@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -59,7 +60,7 @@ var followedElsewhere = map[string]string{
 	"node/web/advice/delays.go":                "status recommends compact",
 	"`PROGRAM | sluice repartition - ...`":     "TestRowsFromStandardInput",
 	"run `sluice gc` on the table":             "TestKilledAtEveryChangeOfATable",
-	"undoes the job unless it is committed":    "TestGCUndoesAnAppendThatCouldNotBeUndone",
+	"coordinator/core/publish.go":              "TestGCUndoesAnAppendThatCouldNotBeUndone",
 	"`sluice gc` ends the job later":           "TestCommitOfAKilledJobArrivesLate",
 	"is replacing the files in":                "TestKilledWhileNamesAreReplaced",
 	"which an unfinished job has read":         "TestAnUnfinishedJobKeepsItsVersions",
@@ -166,7 +167,11 @@ func textsOfFile(files *token.FileSet, file *ast.File) (texts []sourceText) {
 		case *ast.CompositeLit:
 			text = wordsOfCommand(n.Elts)
 		case *ast.CallExpr:
-			text = wordsOfCommand(n.Args)
+			if text = wordsOfCommand(n.Args); slices.ContainsFunc(n.Args, isMarkedCommand) {
+				for _, arg := range n.Args {
+					text += joinedText(arg) + " "
+				}
+			}
 		case *ast.BasicLit, *ast.BinaryExpr:
 			text = joinedText(n)
 		}
@@ -176,6 +181,12 @@ func textsOfFile(files *token.FileSet, file *ast.File) (texts []sourceText) {
 		return text == ""
 	})
 	return texts
+}
+
+// isMarkedCommand reports whether an argument is a call of model.Command.
+func isMarkedCommand(arg ast.Expr) bool {
+	call, ok := arg.(*ast.CallExpr)
+	return ok && types.ExprString(call.Fun) == "model.Command"
 }
 
 // joinedText returns the strings within a literal or a sum; "" for other operations.

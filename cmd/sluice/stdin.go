@@ -358,7 +358,7 @@ func (r *arrived) rename(st *model.JobStatus, err error) error {
 	}
 	if st.Failure != nil {
 		f := *st.Failure
-		f.Message = plain(f.Message)
+		f.Message, f.Command = plain(f.Message), plain(f.Command)
 		st.Failure = &f
 	}
 	if st.Receipt != nil {
@@ -373,7 +373,8 @@ func (r *arrived) rename(st *model.JobStatus, err error) error {
 		st.Receipt = &all
 	}
 	if f := new(model.Failure); errors.As(err, &f) && plain(err.Error()) != err.Error() {
-		return model.AsFailure(fmt.Errorf("%s", plain(err.Error())), f.Reason)
+		return &model.Failure{Reason: f.Reason, Message: plain(err.Error()), Command: plain(f.Command),
+			Values: model.ValuesOf(err)}
 	}
 	return err
 }

@@ -148,7 +148,8 @@ func (a *app) failureOf(c *cobra.Command, err error) error {
 		reason = model.ReasonUser
 	}
 	f := model.AsFailure(err, reason)
-	return &model.Failure{Reason: f.Reason, Message: asTyped(c.Flags(), f.Message), Busy: f.Busy, Code: f.Code}
+	return &model.Failure{Reason: f.Reason, Message: asTyped(c.Flags(), f.Message), Busy: f.Busy, Code: f.Code,
+		Command: f.Command, Values: f.Values}
 }
 
 // replaceReceipt writes a receipt unless the file has other content. The command line may be wrong, so that the path

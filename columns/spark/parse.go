@@ -25,7 +25,7 @@ func (l *Leaf) ParseString(dst []byte, text string) ([]byte, error) {
 	out, ok := l.parse(dst, text)
 	if !ok {
 		return dst, model.Failf(model.ReasonInput, "column %s: %q is not a value of its type %s (%s)",
-			l.column.Path(), brief.Value(text), l.column.PhysicalType(), l.column.LogicalType())
+			l.column.Path(), model.Value(brief.Value(text)), l.column.PhysicalType(), l.column.LogicalType())
 	}
 	return out, nil
 }

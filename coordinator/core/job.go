@@ -410,7 +410,7 @@ func (c *Core) stop(j *job, state model.JobState, f *model.Failure) { c.stopForT
 func (c *Core) stopForTask(failed *model.TaskStatus, j *job, state model.JobState, f *model.Failure) {
 	if f != nil {
 		f = &model.Failure{Reason: f.Reason, Message: truncate(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
-			Busy: f.Busy, Stale: f.Stale, Code: f.Code}
+			Busy: f.Busy, Stale: f.Stale, Code: f.Code, Command: f.Command, Values: f.Values}
 	}
 	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.slowestWithRunning(j),
 		Failed: failed}})

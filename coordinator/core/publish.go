@@ -36,7 +36,8 @@ func (c *Core) runPubAction(j *job) {
 			if f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted {
 				f.Message = fmt.Sprintf("the new files cannot be published%s: %s", unchangedText, f.Message)
 			}
-			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale})
+			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale,
+				Command: f.Command, Values: f.Values})
 		case commit.Succeeded:
 			if j.Staging != nil {
 				c.afterCleanup(j)
@@ -89,22 +90,26 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 		}
 	}
 	// To repeat the job is no advice: a committed append would add its rows twice.
-	advice := "repair that, and run `sluice gc " + layout.Quote(j.Conf.Out) + "`, which undoes the job unless it is committed"
+	command := "sluice gc " + layout.Quote(j.Conf.Out)
+	advice := "repair that, and run `" + command + "`, which undoes the job unless it is committed"
 	if j.Conf.ToTable != nil {
+		command = ""
 		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
 	} else if s == commit.Finish {
-		advice = "repair that, and `sluice gc " + layout.Quote(j.Conf.Out) + "` removes what is left of the old files"
+		advice = "repair that, and `" + command + "` removes what is left of the old files"
 	}
 	reason := f.Reason
 	if isOutage(f) || (s == commit.Finish && reason == model.ReasonUser) { // that would state that nothing has changed
 		reason = model.ReasonIO
 	}
 	if c.endsInOutage(j) {
+		command = ""
 		advice = fmt.Sprintf("the coordinator keeps trying; `sluice describe job %s` shows the job as unsettled meanwhile",
 			c.firstOfChain(j).ID)
 	}
 	message := fmt.Sprintf("%s: %s: %s", text, f.Message, advice)
-	c.end(j, model.JobFailed, &model.Failure{Reason: reason, Code: model.CodeUnsettled, Message: message})
+	c.end(j, model.JobFailed, &model.Failure{Reason: reason, Code: model.CodeUnsettled, Message: message,
+		Command: command, Values: f.Values})
 }
 
 // end gives a job its final state and its receipt.

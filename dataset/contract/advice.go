@@ -56,7 +56,8 @@ func (o Options) CheckFirstTypes(output string, paths []string) error {
 
 func (s Stored) refuseForeign(names []string) error {
 	return model.Failf(model.ReasonUser, "the input has the columns %.200s, and %s has none of them; its columns are "+
-		"%.200s: check the input, or choose another --out", model.NameSome(names), s.Name,
+		"%.200s: check the input, or choose another --out",
+		model.Value(model.NameSome(names)), s.Name, // the columns of a file without a header are its first row
 		model.NameSome(parquet.ColumnNames(s.Columns)))
 }
 

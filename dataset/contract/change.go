@@ -42,7 +42,11 @@ func Describe(changes []Change) string {
 
 // RefuseChanges returns the failure of a job that needs other types in files which it cannot write again.
 func RefuseChanges(changes []Change, advice string) error {
-	return model.Failf(model.ReasonUser, "%s: readers need one type for all files; %s", Describe(changes), advice)
+	described := model.Phrase{Text: Describe(changes)}
+	for _, c := range changes {
+		described.Values = described.Values.With(model.Values(c.Why))
+	}
+	return model.Failf(model.ReasonUser, "%s: readers need one type for all files; %s", described, advice)
 }
 
 // AfterRepair returns the advice to run a job again after a repair of the stored files.

@@ -88,10 +88,16 @@ func (n *Needs) Check(file string, h Header) error {
 	if mergeHelps {
 		advice = append(advice, "accept files without it with --merge-schema")
 	}
+	text := strings.Join(advice, ", or ")
 	field := [...]string{InCondition: "where: ", InKey: "unique_by: ", InQuery: "", InOrder: "newest_by: "}[first.Use]
 	part := [...]string{InCondition: "condition", InKey: "key", InQuery: "query", InOrder: "order"}[first.Use]
 	return model.Failf(model.ReasonUser, "%s%s lacks the column %q of the %s: %s", field, file, first.Column, part,
-		strings.Join(advice, ", or "))
+		model.Phrase{Text: text, Values: quoted(added).In(text)})
+}
+
+// quoted returns the names of columns as values: those of a file without a header are its first row.
+func quoted(names []string) model.Values {
+	return model.Values(strings.Join(lists.Of(names, strconv.Quote), "\n"))
 }
 
 // adviseRename returns the advice for a column that may be one of the new ones.

@@ -145,12 +145,12 @@ func keyOfTime(l *spark.Leaf, name, text string) ([]byte, error) {
 	}
 	v, err := l.ParseString(nil, text)
 	if err != nil || l.TicksPerDay() == 0 {
-		return nil, errNoTimes(name, "is "+pq.Describe(l.Column().SchemaNode()))
+		return nil, errNoTimes(name, model.Phrasef("is %s", pq.Describe(l.Column().SchemaNode())))
 	}
 	return append(l.AppendKey(nil, v, true), later...), nil
 }
 
-func errNoTimes(column, problem string) error {
+func errNoTimes(column string, problem model.Phrase) error {
 	return model.Failf(model.ReasonUser, "where: now() and current_date are compared only with dates, timestamps and "+
 		"partitions such as 2024-05-01, and column %q %s: write the value as the column has it", column, problem)
 }
@@ -175,11 +175,11 @@ func (f *Filter) TextDates() (columns []string) {
 // CheckDates refuses one of TextDates unless it is a partition column whose values are dates or empty.
 func CheckDates(column string, isPartition bool, values ...string) error {
 	if !isPartition {
-		return errNoTimes(column, "is text")
+		return errNoTimes(column, model.Phrase{Text: "is text"})
 	}
 	for _, v := range values {
 		if v != "" && !IsDate(v) {
-			return errNoTimes(column, "has the text "+strconv.Quote(v))
+			return errNoTimes(column, model.Phrasef("has the text %q", model.Value(v)))
 		}
 	}
 	return nil

@@ -121,7 +121,7 @@ func (b *timeBound) compare(value []byte) (int, error) {
 		return 0, b.errOpen(string(value))
 	case b.zone != "" && !t.Zoned:
 		return 0, model.Failf(model.ReasonUser, "where: %q cannot be compared with column %q, which has times without a "+
-			"zone, such as %q: remove %s", b.text, b.column, brief.Value(value), b.zone)
+			"zone, such as %q: remove %s", b.text, b.column, model.Value(brief.Value(value)), b.zone)
 	}
 	return t.Compare(b.Time), nil
 }
@@ -132,7 +132,7 @@ func (b *timeBound) errOpen(value string) error {
 		advice = "state their form with " + textinfer.PatternAdvice(value)
 	}
 	return model.Failf(model.ReasonUser, "column %q has texts such as %q, which do not show what date they are, so "+
-		"they cannot be compared with %q: %s", b.column, brief.Value(value), b.text, advice)
+		"they cannot be compared with %q: %s", b.column, model.Value(brief.Value(value)), b.text, advice)
 }
 
 // mayAsTimes is node.may for texts between two bounds, which are in the order of their characters.
@@ -178,5 +178,5 @@ func (n *node) contradictsShortDate(text []byte) bool {
 
 func (n *node) errShortDate(text []byte) error {
 	return model.Failf(model.ReasonUser, "where: column %q has dates such as %q, which cannot be compared with %q: write "+
-		"a whole date, as in '2025-01-31'", strings.Join(n.path, "."), brief.Value(text), n.values[0].text)
+		"a whole date, as in '2025-01-31'", strings.Join(n.path, "."), model.Value(brief.Value(text)), n.values[0].text)
 }

@@ -209,7 +209,7 @@ func (c *columns) add(relPath string) error {
 		if !col.take(value, null) {
 			return model.Failf(model.ReasonUser,
 				"%s: the value %q does not have the type %s that --hive-types or --schema specifies for column %q",
-				c.name(relPath), value, col.given, col.name)
+				c.name(relPath), model.Value(value), col.given, col.name)
 		}
 	}
 	return nil

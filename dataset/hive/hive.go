@@ -71,7 +71,7 @@ func Dir(column string, value []byte, null bool) (string, error) {
 	if strings.IndexByte(column, 0) >= 0 || valueHasNUL {
 		return "", model.Failf(model.ReasonUser,
 			"partition column %q: value %q contains a NUL byte, which no directory name can: "+
-				"partition by another column", column, brief.Value(value))
+				"partition by another column", column, model.Value(brief.Value(value)))
 	}
 	name := make([]byte, 0, len(column)+1+max(len(value), len(DefaultPartition)))
 	if column[0] == '.' {
@@ -93,7 +93,7 @@ func Dir(column string, value []byte, null bool) (string, error) {
 	if len(name) > MaxName {
 		return "", model.Failf(model.ReasonUser,
 			"partition column %q: value %q makes a directory name of %d bytes, and file systems "+
-				"take %d: partition by another column", column, brief.Value(value), len(name), MaxName)
+				"take %d: partition by another column", column, model.Value(brief.Value(value)), len(name), MaxName)
 	}
 	return string(name), nil
 }

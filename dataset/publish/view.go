@@ -217,7 +217,7 @@ func (v *view) add(l places) error {
 		}
 		if renaming, err := exists(l.fs, l.next()); renaming || err != nil { // no choice of files is the old or the new data
 			return cmp.Or(err, error(model.Failf(model.ReasonIO, "job %s is replacing the files in %s one by one: try "+
-				"again, or run `sluice gc %s` if that job has died", l.job, l.out, quote.Word(l.out))))
+				"again, or run `%s` if that job has died", l.job, l.out, model.Command("sluice gc "+quote.Word(l.out)))))
 		}
 	}
 	pending := false

@@ -154,6 +154,8 @@ type Aside struct {
 	Version uint32    `json:"version"` // VersionHash
 	// Waits reports that only the other files of its job were in its way, so that the next job may read it.
 	Waits bool `json:"waits,omitempty"`
+	// NoValues reports that Why has no value of the file. Releases before 0.11.0 do not state it.
+	NoValues bool `json:"no_values,omitempty"`
 	// IsCopy reports that a duplicate was found next to its original, so it is not that file after a move.
 	IsCopy bool `json:"is_copy,omitempty"`
 }

@@ -128,13 +128,12 @@ func OutputLane(conf *model.JobConf, out *schema.Schema) (*arrowlane.Schema, err
 
 // BadRecords are the counts of a reader in the form of a receipt.
 func BadRecords(c record.Counts) model.BadRecords {
-	var first []string
-	for i := range c.First {
-		first = append(first, c.First[i].Error())
-	}
 	out := model.BadRecords{Skipped: c.SkippedRecords, Nulled: c.NulledRecords, Values: c.NulledValues,
 		Rescued: c.RescuedRecords, RescuedValues: c.RescuedValues}
-	out.Add(model.BadRecords{First: first})
+	for i := range c.First {
+		bad := &c.First[i]
+		out.Add(model.BadRecords{First: []string{bad.Error()}, FirstValues: model.ValuesOf(bad)})
+	}
 	return out
 }
 

@@ -146,5 +146,5 @@ func (p *Place) refusal(text string) error {
 	}
 	return model.Failf(model.ReasonUser, "a row has %s in column %q, but readers would take the directory %s for it: "+
 		"filter with --where, use the parent as --out with --partition-by, or drop the column with --select",
-		brief.Value(text), column, p.name)
+		model.Value(brief.Value(text)), column, p.name)
 }

@@ -143,7 +143,7 @@ func CheckTypes(columns []layout.DirectoryColumn, out string, added []string) er
 				return model.Failf(model.ReasonUser,
 					"partition column %q is %s in the output %s, and this job has the text %q, which names no directory of "+
 						"that type: convert the column, make it text with --type %s, or choose another --out",
-					c.Name, c.Type, out, value, layout.Quote(coltype.Text(c.Name, "string")))
+					c.Name, c.Type, out, model.Value(value), layout.Quote(coltype.Text(c.Name, "string")))
 			}
 		}
 	}

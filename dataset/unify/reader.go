@@ -322,17 +322,17 @@ func CannotWiden(file string, from, to *schema.Column, value []byte, row int64) 
 }
 
 // describeValue returns a value and the number of its row, from 0; -1 if that is not known.
-func describeValue(c *schema.Column, value []byte, row int64) string {
-	text := "a value"
+func describeValue(c *schema.Column, value []byte, row int64) model.Phrase {
+	text := model.Phrase{Text: "a value"}
 	if l, err := spark.NewLeaf(c); err == nil {
 		if b, err := l.AppendString(nil, value); err == nil {
-			text = fmt.Sprintf("the value %.100q", b)
+			text = model.Phrasef("the value %.100q", model.Value(b))
 		}
 	}
 	if row < 0 {
 		return text
 	}
-	return fmt.Sprintf("%s in row %d", text, row+1)
+	return model.Phrasef("%s in row %d", text, row+1)
 }
 
 // CannotHold returns the error for a value that the column's type in the job cannot store. row is the number of the row

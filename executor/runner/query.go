@@ -219,7 +219,8 @@ func (q *running) explain(err error) error {
 		if path := removedFile(e, q.limits.Allowed); path != "" {
 			return q.failed("%s was removed after the job was planned: run the job again", path)
 		}
-		return markUnreached(q.failed("the query failed: %s", e.At(q.Program.SQL)), err, q.limits.Allowed, q.dir)
+		failure := q.failed("the query failed: %s", model.Phrase{Text: e.At(q.Program.SQL), Values: model.ValuesOf(e)})
+		return markUnreached(failure, err, q.limits.Allowed, q.dir)
 	}
 	return model.Failf(model.ReasonIO, "%s: %w", q.label(), err)
 }

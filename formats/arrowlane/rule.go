@@ -1,13 +1,12 @@
 package arrowlane
 
 import (
-	"fmt"
-
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // A column has another kind of type than its array if files with different types are joined, or if the user has given
@@ -66,8 +65,8 @@ func (n *node) byRule(a arrow.Array) cells {
 		}
 		v := one.At(0)
 		if c.Fits != nil && !c.Fits(v) {
-			return fmt.Errorf("%s cannot hold the value %.100q exactly: the type string in --type keeps all values",
-				sqltype.Name(n.form.plain), a.ValueStr(i))
+			return model.Errorf("%s cannot hold the value %.100q exactly: the type string in --type keeps all values",
+				sqltype.Name(n.form.plain), model.Value(a.ValueStr(i)))
 		}
 		if c.Convert != nil {
 			converted = c.Convert(converted[:0], v)

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // block is the position of a block whose sizes and sync marker were checked.
@@ -28,6 +29,9 @@ type damage struct{ error }
 func (d damage) Error() string {
 	return d.error.Error() + ": the file is damaged; replace it, or leave it out with --on-bad-file skip"
 }
+
+// Quotes is for model.ValuesOf.
+func (d damage) Quotes() string { return string(model.ValuesOf(d.error)) }
 
 func damaged(format string, a ...any) error { return damage{fmt.Errorf(format, a...)} }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/decimal"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // kind is what the decoder does for a node.
@@ -72,6 +73,8 @@ type decoder struct {
 
 // refusal is the error of a value that is encoded correctly, and that its column cannot store.
 type refusal struct{ error }
+
+func (r refusal) Unwrap() error { return r.error }
 
 // explain returns the error with advice.
 func (d *decoder) explain() error {
@@ -172,7 +175,7 @@ func (d *decoder) leaf(n *node, to *vector.Values) {
 	case kindString:
 		b := d.take(d.long())
 		if !utf8.Valid(b) {
-			d.fail(fmt.Errorf("the string %q is not UTF-8", record.Shorten(b)))
+			d.fail(model.Errorf("the string %q is not UTF-8", model.Value(record.Shorten(b))))
 		}
 		to.Append(b)
 	case kindRaw:
@@ -214,7 +217,7 @@ func (d *decoder) sized(n *node) []byte {
 
 func (d *decoder) number(n *node, to *vector.Values, v int64) {
 	if v < n.min || v > n.max {
-		d.fail(refusal{fmt.Errorf("the number %d %s", v, n.outside)})
+		d.fail(refusal{model.Errorf("%s %s", model.Value(fmt.Sprint("the number ", v)), n.outside)})
 	}
 	if to.Width == 4 {
 		to.Data = binary.LittleEndian.AppendUint32(to.Data, uint32(v))

@@ -136,7 +136,7 @@ func (v *overview) refusal() error {
 	}
 	return record.InputFailure(v.without, model.Failf(model.ReasonInput,
 		"its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
-		v.example, v.with))
+		model.Value(v.example), v.with))
 }
 
 // respell gives the names in a header the spellings of the job.

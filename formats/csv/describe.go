@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
@@ -16,6 +17,7 @@ import (
 type layouts struct {
 	groups []*layoutGroup
 	byText map[string]*layoutGroup
+	values model.Values // those that the words can quote
 }
 
 type layoutGroup struct {
@@ -37,8 +39,18 @@ func (l *layouts) add(file string, s *sample, wordsOf func(*sample) []string) {
 	if l.byText[key] == nil {
 		l.byText[key] = &layoutGroup{words: words, first: file}
 		l.groups = append(l.groups, l.byText[key])
+		l.values = l.values.With(s.values().In(strings.Join(words, " ")))
 	}
 	l.byText[key].files++
+}
+
+// values returns the texts of a file that its words can quote.
+func (s *sample) values() model.Values {
+	texts := []string{s.dataExample, s.layout.total}
+	for _, c := range s.dialect.Columns {
+		texts = append(texts, c.Null...)
+	}
+	return model.Values(strings.Join(lists.Of(lists.Without(texts, []string{""}), strconv.Quote), "\n"))
 }
 
 // withoutValues returns a sample without the values that its words quote, which differ from file to file.

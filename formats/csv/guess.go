@@ -300,7 +300,7 @@ func (s *sample) decideHeader() error {
 	case firstEither:
 		s.ambiguity = model.Failf(model.ReasonInput,
 			"its first line can be the header or data, as %q is like the values below it: use --csv-no-header if the file has no header, or --csv-header if this line is the header",
-			s.dataExample)
+			model.Value(s.dataExample))
 	case firstGaps:
 		s.ambiguity = model.Failf(model.ReasonInput,
 			"its first line can be the header or a row with missing values, as it names no column of numbers or dates: use --csv-no-header if the file has no header, --csv-header if this line is the header, or --csv-skip-lines %d if it is a title",

@@ -149,6 +149,7 @@ func (j *joiner) result(files []record.Source) (textinfer.Result, error) {
 	out.Offsets = found.Offsets
 	out.Notes = mergeNotes(slices.Concat(j.ambiguous.notes, j.keptWords.notes), found.Notes, found.Schema)
 	out.Stated = j.stated.describe()
+	out.Values = j.layouts.values.With(j.stated.values)
 	out.Found = append(j.layouts.describe(), textinfer.Spellings(out.Schema)...)
 	if out.Schema.NumFields() == 0 && !j.dialectOnly {
 		return out, model.Failf(model.ReasonInput,
@@ -215,7 +216,7 @@ func (s *sample) sameColumns(file string, want []string, o Options) error {
 	if same {
 		return nil
 	}
-	return fmt.Errorf("its columns are %s, but the columns of %s are %s; use --merge-schema to combine the files by "+
+	return model.Errorf("its columns are %s, but the columns of %s are %s; use --merge-schema to combine the files by "+
 		"column name, or give a schema with --schema, or leave files out with --exclude",
-		quoteAll(s.names), file, quoteAll(want))
+		model.Value(quoteAll(s.names)), file, model.Value(quoteAll(want)))
 }

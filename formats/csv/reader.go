@@ -190,9 +190,10 @@ func (r *Reader) place(header []string) error {
 	}
 	switch {
 	case len(missing) > 0:
-		return fmt.Errorf("its header lacks %s; the header is %s", quoteAll(missing), quoteAll(header))
+		return model.Errorf("its header lacks %s; the header is %s", quoteAll(missing), model.Value(quoteAll(header)))
 	case len(extra) > 0 && !r.set.IgnoreExtra:
-		return fmt.Errorf("its header names %s, which the schema does not have, so that the values would be lost; add them to the schema", quoteAll(extra))
+		return model.Errorf("its header names %s, which the schema does not have, so that the values would be lost; "+
+			"add them to the schema", model.Value(quoteAll(extra)))
 	}
 	return nil
 }

@@ -160,7 +160,7 @@ func (w *Writer) row(rec arrow.RecordBatch, i int) error {
 			name, value = w.members[c][f.member], f.value
 		}
 		return model.Failf(model.ReasonInput, "csv: row %d, column %q: the value %q %w", w.Rows+1, name,
-			record.Shorten(value), err)
+			model.Value(record.Shorten(value)), err)
 	}
 	w.Buf = append(w.Buf, '\n')
 	return nil

@@ -1,13 +1,12 @@
 package ndjson
 
 import (
-	"fmt"
-
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // encoder appends the JSON of element i of the array it was made for. The element is not null. The error
@@ -159,7 +158,7 @@ func flatEncoder(a arrow.Array, set *settings) (encoder, error) {
 	var text []byte
 	return func(dst []byte, i int) (_ []byte, err error) {
 		if text, err = show(text[:0], i); err != nil {
-			return dst, fmt.Errorf("%q %w", record.Shorten(text), err)
+			return dst, model.Errorf("%q %w", model.Value(record.Shorten(text)), err)
 		}
 		return AppendString(dst, string(text))
 	}, nil
@@ -176,7 +175,7 @@ func jsonEncoder(show encoder) encoder {
 			return line, nil
 		}
 		if !isJSON(text) {
-			return dst, fmt.Errorf("%q is no JSON, though its type is", record.Shorten(text))
+			return dst, model.Errorf("%q is no JSON, though its type is", model.Value(record.Shorten(text)))
 		}
 		return dst, textvalue.Misfit("is the JSON null, which would be read as a missing value")
 	}

@@ -2,11 +2,11 @@ package ndjson
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math/bits"
 	"unicode/utf8"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/model"
 )
 
 const hexDigits = "0123456789abcdef"
@@ -16,7 +16,7 @@ func AppendString(dst []byte, s string) ([]byte, error) {
 	if out, ok := appendString(dst, []byte(s)); ok {
 		return out, nil
 	}
-	return dst, fmt.Errorf("%q is not UTF-8", record.Shorten([]byte(s)))
+	return dst, model.Errorf("%q is not UTF-8", model.Value(record.Shorten([]byte(s))))
 }
 
 // appendString is AppendString. It returns false if the text is not UTF-8.

@@ -131,7 +131,7 @@ func (f *findings) errText(file string) error {
 	if f.firstBytes != nil {
 		return model.Failf(model.ReasonInput,
 			"%s: no object with a field was found; the file begins with %q, but each row must be a JSON object",
-			file, f.firstBytes)
+			file, model.Value(f.firstBytes))
 	}
 	return nil
 }

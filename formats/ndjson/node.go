@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // shape is the JSON form of the values of a type.
@@ -142,7 +143,7 @@ func (n *node) children(fields []arrow.Field, builder func(int) array.Builder, s
 			strict, stored = set.Strict != nil && set.Strict(f.Name), set.Renames.Stored(f.Name)
 		}
 		if _, twice := n.byName[stored]; twice && n.shape == object {
-			return fmt.Errorf("two fields are named %q", f.Name)
+			return model.Errorf("two fields are named %q", model.Value(f.Name))
 		}
 		c, err := newNode(f, n.pathOf(i, f), builder(i), set, depth+1, strict)
 		if err != nil {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/brief"
@@ -96,6 +97,14 @@ func (b *BadRecord) Error() string {
 	}
 	s.WriteString(b.Problem)
 	return s.String()
+}
+
+// Quotes returns the part of the message that comes from the data, for model.ValuesOf.
+func (b *BadRecord) Quotes() string {
+	if b.Text == "" {
+		return ""
+	}
+	return strconv.Quote(b.Text)
 }
 
 // RescueAdvice is the advice on a bad record that loses nothing. No message advises skip or null.

@@ -3,12 +3,12 @@ package variant
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
 )
 
 var errLevels = errors.New("its shredded columns do not fit together")
@@ -209,7 +209,7 @@ func (a *Assembler) findKey(field *part) error {
 		field.id = slices.IndexFunc(a.keys, func(key []byte) bool { return bytes.EqualFold(key, field.key) })
 	}
 	if field.id < 0 {
-		return fmt.Errorf("its metadata lack the key %q", field.key)
+		return model.Errorf("its metadata lack the key %q", model.Value(field.key))
 	}
 	return nil
 }

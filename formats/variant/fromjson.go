@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sluice-engine/sluice/internal/decimal"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // The metadata and the value are two leaves, which different threads write. So each parses the text itself, and both
@@ -187,7 +188,7 @@ func (p *jsonParser) number(word string) error {
 	}
 	f, err := strconv.ParseFloat(word, 64)
 	if err != nil || (exact && fraction == "") {
-		return fmt.Errorf("the number %.50s is too large", word)
+		return model.Errorf("the number %.50q is too large", model.Value(word))
 	}
 	p.data = binary.LittleEndian.AppendUint64(append(p.data, typeDouble<<2), math.Float64bits(f))
 	return nil

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"sync"
 	"time"
 )
@@ -169,6 +170,37 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Kind + " Error: " + e.Message }
 
+// isAboutData reports whether the message can quote a value of a table.
+func (e *Error) isAboutData() bool {
+	return e.Kind == "Conversion" || e.Kind == "Invalid Input" || e.Kind == "Out of Range"
+}
+
+// Quotes returns the part of the message that can come from the data, for model.ValuesOf. DuckDB has no field for
+// the value, and does not escape it. So this is all from the first quote or number on.
+func (e *Error) Quotes() string {
+	if !e.isAboutData() {
+		return ""
+	}
+	for i, c := range e.Message {
+		beginsWord := i == 0 || !(unicode.IsLetter(rune(e.Message[i-1])) || unicode.IsDigit(rune(e.Message[i-1])))
+		if c == '"' || c == '\'' || (beginsWord && unicode.IsDigit(c)) {
+			return e.Message[i:]
+		}
+	}
+	return ""
+}
+
+// maxDataError limits a message about data, which has the whole value.
+const maxDataError = 1000
+
+// inOneLine joins the lines of a message about data. The later ones repeat the value.
+func (e *Error) inOneLine() *Error {
+	if e.isAboutData() {
+		e.Message = fmt.Sprintf("%.*s", maxDataError, strings.ReplaceAll(strings.TrimSpace(e.Message), "\n", " "))
+	}
+	return e
+}
+
 // At returns the message with its position in sql.
 func (e *Error) At(sql string) string { return e.Error() + Position(sql, e.Position) }
 
@@ -208,11 +240,11 @@ func parseError(problem []byte, err error) error {
 			e.Message = "want exactly one SELECT statement"
 		}
 		e.Message, _, _ = strings.Cut(e.Message, advice)
-		return &Error{Kind: e.Type, Message: e.Message, Position: position}
+		return (&Error{Kind: e.Type, Message: e.Message, Position: position}).inOneLine()
 	}
 	// Errors of the shell, and of the parser outside of Query, are text.
 	if kind, message, ok := strings.Cut(text, " Error: "); ok && !strings.Contains(kind, "\n") {
-		return &Error{Kind: kind, Message: message, Position: -1}
+		return (&Error{Kind: kind, Message: message, Position: -1}).inOneLine()
 	}
 	if text == "" {
 		return fmt.Errorf("DuckDB has ended: %w", err)

@@ -181,9 +181,7 @@ func withCompaction(r model.Receipt, c *model.Receipt) *model.Receipt {
 		notes = append(notes,
 			model.CodeSeveralJobs.Notef("compacted %d files into %d (job %s)", c.FilesIn, c.FilesOut, c.Job))
 	}
-	skipped := lists.Of(c.BadFiles, func(f model.BadFile) model.Note {
-		return model.CodeFileDamaged.Note("left out: " + f.Error)
-	})
+	skipped := lists.Of(c.BadFiles, model.BadFile.Note)
 	for _, n := range slices.Concat(c.AllNotes(), skipped) {
 		n.Text = "compaction: " + n.Text
 		notes = append(notes, n)

@@ -57,3 +57,22 @@ func (r *Record) addCodes() {
 		r.Receipt.NoteDetails = notes
 	}
 }
+
+// withoutOlderValue cuts a message off where it quotes a bad record, or where DuckDB describes data. Releases before
+// 0.11.0 do not state the values of a message, and a coordinator records the jobs of their journals.
+func withoutOlderValue(message string) string {
+	for _, position := range []string{": line ", ": byte "} {
+		if before, rest, ok := strings.Cut(message, position); ok {
+			if place, _, hasText := strings.Cut(rest, `: "`); hasText && !strings.Contains(place, model.NotShown) {
+				message = before + position + place + ": " + model.NotShown
+			}
+		}
+	}
+	for _, kind := range []string{"Conversion Error: ", "Invalid Input Error: ", "Out of Range Error: "} {
+		before, detail, ok := strings.Cut(message, kind)
+		if ok && strings.ContainsAny(detail, "'\"0123456789\n") && !strings.Contains(detail, model.NotShown) {
+			message = before + kind + model.NotShown
+		}
+	}
+	return message
+}

@@ -89,7 +89,7 @@ func (h *History) Add(ctx context.Context, st *model.JobStatus) (note string) {
 
 func record(st model.JobStatus) *history.Record {
 	r := history.Of(st)
-	removeValues(&r)
+	r.RemoveValues()
 	if host, err := os.Hostname(); err == nil { // else the record has none
 		r.Host = host
 	}

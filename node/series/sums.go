@@ -28,7 +28,7 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, spec *model.JobSpe
 		// A partition that a stream keeps changing would otherwise fail every compaction of its dataset.
 		sum.SetNotes(append(sum.AllNotes(), model.CodeOtherWriter.Warningf(
 			"%s are not compacted, because other writers keep "+
-				"changing their partitions: %s", model.NumberOf(FilesLeft(&sum), "file"), last.Failure.Message)))
+				"changing their partitions: %s", model.NumberOf(FilesLeft(&sum), "file"), last.Failure)))
 		last.State, last.Failure = model.JobSucceeded, nil
 	default: // the figures of its receipt are those of files that were removed again
 		f := *cmp.Or(last.Failure, &model.Failure{Reason: model.ReasonKilled, Message: string(last.State)})

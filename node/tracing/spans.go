@@ -21,6 +21,7 @@ import (
 // ended when the job stopped ends with the job, and has its failure.
 func addSpans(tracer trace.Tracer, st *model.JobStatus) {
 	r := history.Of(*st)
+	r.RemoveValues()
 	parent := propagation.TraceContext{}.Extract(context.Background(),
 		propagation.MapCarrier{"traceparent": st.TraceParent})
 	add := func(name string, from, to time.Time, a attributes) context.Context {

@@ -194,7 +194,7 @@ func (r *Request) TypesOf() *existing.DataSet { return cmp.Or(r.Feed.Dataset(), 
 func (r *Request) Idle(why string) *Survey {
 	s := &Survey{Nothing: why, Job: r.Job, Notes: r.Notes, Table: r.Output.Table}
 	for _, bad := range r.Skipped { // the receipt of a job without tasks has notes only
-		s = s.WithNotes(model.CodeFileDamaged.Note("left out: " + bad.Error))
+		s = s.WithNotes(bad.Note())
 	}
 	return s
 }

@@ -191,10 +191,11 @@ func (c *column) appendOrdered(dst, value []byte) ([]byte, error) {
 	case errors.Is(err, textinfer.ErrNoTime):
 		return dst, model.Failf(model.ReasonUser, "newest_by: column %q has times in several forms, and %q is in no "+
 			"known form, so it is not clear which row is the newest: correct the value, or state its form with "+
-			"--timestamp-format", c.name, brief.Value(value))
+			"--timestamp-format", c.name, model.Value(brief.Value(value)))
 	case err != nil:
 		return dst, model.Failf(model.ReasonUser, "newest_by: column %q has texts such as %q, which do not show what "+
-			"date they are: state their form with %s", c.name, brief.Value(value), textinfer.PatternAdvice(string(value)))
+			"date they are: state their form with %s", c.name, model.Value(brief.Value(value)),
+			textinfer.PatternAdvice(string(value)))
 	}
 	dst = binary.BigEndian.AppendUint64(dst, uint64(t.Seconds)^1<<63)
 	return binary.BigEndian.AppendUint32(dst, uint32(t.Nanos)), nil

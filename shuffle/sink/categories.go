@@ -80,7 +80,7 @@ func (a *assembler) recoded(c *category, old *block.Chunk) (block.Chunk, error) 
 		chunk.Recycle(a.w.cfg.Buffers)
 		return chunk, model.Failf(model.ReasonUser,
 			"column %q has ordered categories in %s, and the value %.100q has no place in their order: write only these categories, or choose another --out",
-			column, out, added[0])
+			column, out, model.Value(added[0]))
 	}
 	if c.Limit == 0 || int64(len(c.Values)+len(added)) <= c.Limit {
 		return chunk, nil
@@ -93,6 +93,7 @@ func (a *assembler) recoded(c *category, old *block.Chunk) (block.Chunk, error) 
 	}
 	chunk.Recycle(a.w.cfg.Buffers)
 	return chunk, model.Failf(model.ReasonUser,
-		"column %q has categories in %s whose index holds %d values, and the new rows have more, so that pandas could not read the dataset: run `sluice compact %s --unify`, which makes the index wider, and then this job again",
-		column, out, c.Limit, layout.Quote(out))
+		"column %q has categories in %s whose index holds %d values, and the new rows have more, so that pandas could "+
+			"not read the dataset: run `%s`, which makes the index wider, and then this job again",
+		column, out, c.Limit, model.Command("sluice compact "+layout.Quote(out)+" --unify"))
 }

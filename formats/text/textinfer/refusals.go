@@ -271,13 +271,13 @@ func errAmbiguous(q question, t *Texts, k Kind, why string) error {
 	for _, s := range q.fit {
 		flags = append(flags, optionFor(s, k, t.dates.clock))
 	}
-	return fmt.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column,
-		example, why, strings.Join(flags, " or "))
+	return model.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column,
+		model.Value(example), why, strings.Join(flags, " or "))
 }
 
 // errVersions refuses version numbers in a column of numbers. note is that of Texts.Resolve.
 func (r *Reading) errVersions(column, note string) error {
-	return fmt.Errorf(
+	return model.Errorf(
 		"column %q has numbers in the dataset, but %s; %s--type %s makes the column text",
-		column, note, r.feed.widenFlag(), quote.Always(coltype.Text(column, "string")))
+		column, model.Value(note), r.feed.widenFlag(), quote.Always(coltype.Text(column, "string")))
 }

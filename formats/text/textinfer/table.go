@@ -124,6 +124,8 @@ type Result struct {
 	NewHeader map[string]bool
 	// Stated is like Found for what the files only confirm, because an option states it.
 	Stated []string
+	// Values are the parts of Found and Stated that come from the data.
+	Values model.Values
 	// Quoting is how the CSV files of the sample use their quotes and escapes.
 	Quoting Quoting
 	// LackedDelimiter describes a CSV file that plainly has another delimiter than the options state; "" if none has.

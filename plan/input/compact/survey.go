@@ -60,7 +60,7 @@ func (s *Selection) leftOut(job *compiled.Job) (notes model.Notes, skipped []mod
 		suspectNotes(job, s.Partitions, func(i int) bool { return s.files[i].suspect }))
 	for _, f := range s.unreadable() {
 		if job.OnBadFile == model.BadFileSkip {
-			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})
+			skipped = append(skipped, model.BadFileOf(f.found.Path, f.err))
 			continue
 		}
 		notes = append(notes, f.obstacleNote())

@@ -192,7 +192,7 @@ func (t *tableSelection) leftOut() (notes model.Notes, skipped []model.BadFile) 
 				stay = append(stay, f.stays)
 			case f.damage == nil:
 			case t.job.OnBadFile == model.BadFileSkip:
-				skipped = append(skipped, model.BadFile{Path: f.entry.Location, Error: f.damage.Error()})
+				skipped = append(skipped, model.BadFileOf(f.entry.Location, f.damage))
 			default:
 				notes = append(notes, damageNote(p.dir, f.damage))
 			}

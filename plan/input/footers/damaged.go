@@ -53,7 +53,7 @@ func (o *Options) withoutDamaged(ctx context.Context,
 	for i, err := range errs {
 		if err != nil {
 			damaged[todo[i].Path] = true
-			skipped = append(skipped, model.BadFile{Path: todo[i].Path, Error: err.Error()})
+			skipped = append(skipped, model.BadFileOf(todo[i].Path, err))
 		}
 	}
 	if len(skipped) > 0 && len(skipped) == len(found) {

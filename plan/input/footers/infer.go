@@ -60,10 +60,12 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	}
 	r.addStated(&rec.Sample, sources)
 	rec.Dialects = rec.Sample.Dialects
-	r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Notes(rec.Sample.Found)...)
+	for _, text := range rec.Sample.Found {
+		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Note(text).Quoting(rec.Sample.Values))
+	}
 	r.in.Notes = append(r.in.Notes, model.CodeColumnName.Notes(rec.Sample.Respelled)...)
 	for _, text := range rec.Sample.Stated {
-		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Note(text).QuietIf(true))
+		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Note(text).Quoting(rec.Sample.Values).QuietIf(true))
 	}
 	if lacked := rec.Sample.LackedDelimiter; lacked != "" {
 		if r.Job.Format == model.FormatCSV {

@@ -163,7 +163,7 @@ func (in *Input) leaveOut(found []parquet.Found, bad []error) error {
 	n := 0
 	for i, err := range bad {
 		if err != nil {
-			in.Skipped = append(in.Skipped, model.BadFile{Path: found[i].Path, Error: err.Error()})
+			in.Skipped = append(in.Skipped, model.BadFileOf(found[i].Path, err))
 			continue
 		}
 		in.Files[n] = in.Files[i]

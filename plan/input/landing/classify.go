@@ -273,8 +273,10 @@ func (r *Run) Conclude() error {
 	if len(r.unread.aside) == 0 || len(r.New)+len(r.unread.skipped) > 0 || r.List.Len() > 0 {
 		return nil
 	}
+	first := r.unread.aside[0]
+	first.Why = strings.TrimPrefix(first.Why, first.Path+": ")
 	return model.Failf(model.ReasonUser, "none of the %d new files can be read, and %s has read no file yet: %s: %s",
-		len(r.unread.aside), r.job.Out, r.unread.aside[0].Path, strings.TrimPrefix(r.unread.aside[0].Why, r.unread.aside[0].Path+": "))
+		len(r.unread.aside), r.job.Out, first.Path, r.reasonOf(first))
 }
 
 // duplicates returns the duplicates that the job has found, ordered by path.

@@ -88,5 +88,5 @@ func (r *Run) RefuseOvertaking() error {
 		return nil
 	}
 	return model.Failf(model.ReasonUser, "the upsert stops at %s, because loading it after later files could "+
-		"undo their changes\n%[1]s: %[2]s", first.Path, first.Why)
+		"undo their changes\n%[1]s: %[2]s", first.Path, r.reasonOf(first))
 }

@@ -117,7 +117,7 @@ func hasBytes(info fs.FileInfo) bool { return !info.IsDir() && info.Size() > 0 }
 // unexamined returns why a file of the listing was not examined.
 func (r *Run) unexamined(file string) error {
 	if i := slices.IndexFunc(r.unread.aside, func(a readlist.Aside) bool { return a.Path == file }); i >= 0 {
-		return model.Failf(model.ReasonUser, "as_they_are: %s cannot be read: %s", file, r.unread.aside[i].Why)
+		return model.Failf(model.ReasonUser, "as_they_are: %s cannot be read: %s", file, r.reasonOf(r.unread.aside[i]))
 	}
 	return changedMeanwhile(file)
 }

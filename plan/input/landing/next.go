@@ -29,7 +29,7 @@ func (r *Run) Changes() bool {
 	}
 	aside, count := r.allAside()
 	return count != r.List.NumSetAside || !slices.EqualFunc(aside, r.List.SetAside, func(a, b readlist.Aside) bool {
-		hasValues := b.Why != withoutValues(b.Why) // releases before 0.7.0 store them
+		hasValues := !b.NoValues && a.Why != b.Why // it may have, at least
 		return a.Path == b.Path && a.Version == b.Version && a.Waits == b.Waits && !hasValues
 	})
 }
@@ -39,11 +39,11 @@ func (r *Run) Changes() bool {
 func (r *Run) allAside() ([]readlist.Aside, int64) {
 	if r.job.Again || len(r.job.AsTheyAre) > 0 { // the job decides only about the files that it names
 		entered := r.gettingEntries(r.List.SetAside)
-		left := slices.DeleteFunc(slices.Clone(r.List.SetAside),
+		left := slices.DeleteFunc(lists.Of(r.List.SetAside, toKeep),
 			func(a readlist.Aside) bool { return entered[a.Path] || slices.Contains(r.job.AsTheyAre, a.Path) })
 		return left, r.List.NumSetAside - int64(len(r.List.SetAside)-len(left))
 	}
-	all := slices.Clone(r.unread.aside)
+	all := lists.Of(r.unread.aside, r.toStore)
 	decided := r.gettingEntries(r.List.SetAside)
 	for _, a := range all {
 		decided[a.Path] = true
@@ -55,7 +55,7 @@ func (r *Run) allAside() ([]readlist.Aside, int64) {
 		// A local file with another version was corrected, or restored.
 		if info, err := r.fs.Stat(a.Path); err == nil && (storage.IsURL(a.Path) ||
 			a.Version == readlist.VersionHash(info.Size(), info.ModTime().UnixNano(), "")) {
-			all = append(all, a)
+			all = append(all, toKeep(a))
 		}
 	}
 	slices.SortFunc(all, func(a, b readlist.Aside) int { return cmp.Compare(a.Path, b.Path) })
@@ -105,9 +105,6 @@ func (r *Run) Next(id model.JobID, uuid string) (*readlist.File, *layout.ListCha
 	version := layout.ListVersion{Number: base.Number + 1, ID: uuid}
 	run := readlist.Run{Job: id, Time: r.now.UTC()}
 	aside, numAside := r.allAside()
-	for i := range aside {
-		aside[i].Why = withoutValues(aside[i].Why)
-	}
 	entries := slices.Grow(slices.Clone(r.touched), len(r.New)+len(r.unread.skipped))
 	add := func(f *File, state readlist.State) {
 		entries = r.appendEntry(entries, f, state, version.Number)

@@ -3,37 +3,34 @@ package landing
 import (
 	"strings"
 
-	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/dataset/readlist"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // A read list outlives the files that it names, and no delete changes it. So it stores why a file is set aside without
 // the values of this file. Only the receipt of the job has them.
 
-const (
-	quoted   = `"(?:[^"\\]|\\.)*(?:"|\\?$)` // a reason can be cut before the closing quote
-	notShown = "(not shown)"
-)
+// reasonOf returns why the job has set a file aside.
+func (r *Run) reasonOf(a readlist.Aside) model.Phrase {
+	why := r.unread.details[a.Path]
+	why.Text = a.Why
+	return why
+}
 
-var (
-	// nameOrValue matches every text in quotes. Only the match of a value begins with its quote.
-	nameOrValue = lazy.Regexp(`(?:column|partitioned by|header lacks) ` + quoted + `(?:, ` + quoted + `)*|` +
-		`--[a-z-]+ '[^']*'|'"'|` + quoted)
-	// The other two match values without quotes. The columns of a file without a header are its first row.
-	bareNumber = lazy.Regexp(`(the number )-?\d+`)
-	firstRow   = lazy.Regexp(`(?s)(the input has the columns ).*?(, and the output |$)`)
-)
+// toStore returns a file that the job has set aside, as the list stores it.
+func (r *Run) toStore(a readlist.Aside) readlist.Aside {
+	a.Why, a.NoValues = r.reasonOf(a).Values.Hide(a.Why), true
+	return a
+}
 
-// withoutValues returns the reason that the list stores. It does not change its own results.
-func withoutValues(why string) string {
-	if strings.HasPrefix(why, whyChanged) || strings.HasPrefix(why, whyGrown) {
-		return why // it quotes no row, and its command must stay complete
+const whyOlder = "an earlier release has set it aside, and the next job that finds it says why"
+
+// toKeep returns a file that an earlier job has set aside, as the list stores it from now on. Releases before 0.7.0
+// store the values, and those before 0.11.0 do not state that they have removed them.
+func toKeep(a readlist.Aside) readlist.Aside {
+	quotesNoRow := strings.HasPrefix(a.Why, whyChanged) || strings.HasPrefix(a.Why, whyGrown) // it can have a command
+	if !a.NoValues && !quotesNoRow && !strings.Contains(a.Why, model.NotShown) {
+		a.Why = whyOlder
 	}
-	why = firstRow().ReplaceAllString(why, "${1}"+notShown+"${2}")
-	why = bareNumber().ReplaceAllString(why, "${1}"+notShown)
-	return nameOrValue().ReplaceAllStringFunc(why, func(match string) string {
-		if match[0] == '"' {
-			return notShown
-		}
-		return match
-	})
+	return a
 }

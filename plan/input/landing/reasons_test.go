@@ -1,18 +1,23 @@
 package landing
 
-import "testing"
+import (
+	"testing"
 
-func TestStoredReasonsHaveNoValues(t *testing.T) {
-	for why, want := range map[string]string{
-		`line 2, column "n" (field 2): "a \"b\"" is no int`:  `line 2, column "n" (field 2): (not shown) is no int`,
-		`column "n" has the value "ann...`:                   `column "n" has the value (not shown)`,
-		`its header lacks "a", "b"; the header is "ann"`:     `its header lacks "a", "b"; the header is (not shown)`,
-		`'"' stands in "ann": use --type 'a"b=int'`:          `'"' stands in (not shown): use --type 'a"b=int'`,
-		`the number 4711 is too large`:                       `the number (not shown) is too large`,
-		`the input has the columns ann, 7, and the output m`: `the input has the columns (not shown), and the output m`,
+	"github.com/sluice-engine/sluice/dataset/readlist"
+)
+
+func TestReasonsOfOlderReleasesStayOnlyIfTheyHaveNoValues(t *testing.T) {
+	for stored, stays := range map[readlist.Aside]bool{
+		{Why: `line 2, column "n" (field 2): "ann" is no int`}:       false,
+		{Why: `the number 4711 is too large`}:                        false,
+		{Why: `the input has the columns ann, 7, and the output m`}:  false,
+		{Why: `line 2, column "n" (field 2): (not shown) is no int`}: true,
+		{Why: whyChanged + "; run `sluice repartition in --again`"}:  true,
+		{Why: `it lacks the column "id"`, NoValues: true}:            true,
+		{Why: whyOlder}: true,
 	} {
-		if got := withoutValues(why); got != want || withoutValues(got) != got {
-			t.Errorf("%s: got %s, want %s", why, got, want)
+		if got := toKeep(stored); (got == stored) != stays || (!stays && got.Why != whyOlder) {
+			t.Errorf("%s: got %s, want that it stays: %v", stored.Why, got.Why, stays)
 		}
 	}
 }

@@ -149,7 +149,7 @@ func (r *Run) NamesOf(v Revision) []string {
 const maxAdviceBytes = 256 << 10
 
 // Advise adds the same advice to the reasons of the files of Altered, which are set aside.
-func (r *Run) Advise(advice string) {
+func (r *Run) Advise(advice model.Phrase) {
 	altered := lists.Set(lists.Of(r.Altered.Files, func(f parquet.Found) string { return f.Path }))
 	r.sortAside()
 	first, bytes := "", 0
@@ -158,10 +158,11 @@ func (r *Run) Advise(advice string) {
 		case !altered[a.Path]:
 		case first == "":
 			first = a.Path
+			r.unread.addDetails(first, advice)
 			fallthrough
 		case bytes < maxAdviceBytes:
-			a.Why += "; " + advice
-			bytes += len(advice)
+			a.Why += "; " + advice.Text
+			bytes += len(advice.Text)
 		default:
 			a.Why += "; the command for " + first + " applies to this file, too"
 		}

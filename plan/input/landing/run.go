@@ -97,6 +97,8 @@ type unread struct {
 	held     int64            // the number of files that wait for those
 	// asideBefore has the files that the list has set aside, by path.
 	asideBefore map[string]readlist.Aside
+	// details has the values and the commands of the reasons in aside, by path.
+	details map[string]model.Phrase
 }
 
 // Open reads the list of the output of a job. hasRows reports whether the output has data files; it is called only if
@@ -280,6 +282,19 @@ func (r *Run) SetAside(f parquet.Found, why string, waits bool) {
 	r.unread.aside = append(r.unread.aside, a)
 }
 
+// SetAsideQuoting is SetAside for a reason that comes from the content of the file.
+func (r *Run) SetAsideQuoting(f parquet.Found, why model.Phrase, waits bool) {
+	r.SetAside(f, why.Text, waits)
+	r.unread.addDetails(f.Path, why)
+}
+
+func (u *unread) addDetails(path string, why model.Phrase) {
+	if u.details == nil {
+		u.details = map[string]model.Phrase{}
+	}
+	u.details[path] = model.Phrase{Values: why.Values.With(u.details[path].Values), Command: why.Command}
+}
+
 // WasSetAside reports whether the last job has set a file aside, and the file has not changed since.
 func (r *Run) WasSetAside(f parquet.Found) bool {
 	a, ok := r.unread.asideBefore[f.Path]
@@ -307,7 +322,8 @@ func (r *Run) Receipt() *model.LandingReceipt {
 		out.Marked = int64(len(r.New))
 	}
 	for _, a := range r.unread.aside[:min(len(r.unread.aside), model.MaxSetAside)] {
-		out.SetAside = append(out.SetAside, model.SetAside{Path: a.Path, Why: a.Why})
+		why := r.reasonOf(a)
+		out.SetAside = append(out.SetAside, model.SetAside{Path: a.Path, Why: a.Why, Command: why.Command, Values: why.Values})
 	}
 	duplicates := r.duplicates()
 	out.NumDuplicates = int64(len(duplicates))

@@ -2,7 +2,6 @@ package listing
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -77,16 +76,16 @@ func CheckOrdered(where *filter.Filter, paths []string, blank ...string) error {
 	ordered := where.Ordered()
 	maps.DeleteFunc(ordered, func(column, _ string) bool { return slices.Contains(blank, column) })
 	for _, column := range slices.Sorted(maps.Keys(ordered)) {
-		found, example := false, ""
+		found, example := false, model.Phrase{}
 		for _, p := range paths {
 			text, null, ok := hive.Value(p, column)
 			found = found || ok
 			if ok && !null && !filter.IsNumber(text) {
-				example = fmt.Sprintf(" such as %q", text)
+				example = model.Phrasef(" such as %q", model.Value(text))
 				break
 			}
 		}
-		if !found || example != "" {
+		if !found || example.Text != "" {
 			return model.Failf(model.ReasonUser,
 				"where: column %q is text%s, which has no order of numbers: write '%s' in quotes to compare texts, or give the column a numeric type",
 				column, example, ordered[column])

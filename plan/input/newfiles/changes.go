@@ -54,9 +54,9 @@ func (n *source) refuseChanged(ctx context.Context, p partitions, selects select
 }
 
 // adviceToMark is for altered files whose earlier rows cannot be replaced by those of the files.
-func (n *source) adviceToMark(named []string) string {
-	return "its rows cannot be replaced after a delete, an upsert or --unique-by: deliver the changes in another " +
-		"file, and record this one as read: " + n.commandToMark(named)
+func (n *source) adviceToMark(named []string) model.Phrase {
+	return model.Phrasef("its rows cannot be replaced after a delete, an upsert or --unique-by: deliver the changes in "+
+		"another file, and record this one as read: %s", n.commandToMark(named))
 }
 
 // warningsOf returns the warnings about unfinished partitions.

@@ -5,28 +5,31 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/shell"
 )
 
 // adviceToReplace recommends the job that takes some files as they are.
-func (n *source) adviceToReplace(named []string, where string) string {
+func (n *source) adviceToReplace(named []string, where string) model.Phrase {
 	scope := "all rows of the output"
 	if where != "" {
 		scope = "whole partitions"
 	}
-	return "this command replaces " + scope +
-		" by the present rows of the files that were read: " + n.commandAgain(n.proposalFor(named, where))
+	return model.Phrasef("this command replaces %s by the present rows of the files that were read: %s", scope,
+		n.commandAgain(n.proposalFor(named, where)))
 }
 
 // lastResort recommends what is left if a job cannot replace partitions without losing rows. A job that was to read
 // changed files can leave the output as it is. Any other job is pointless unless it replaces the partitions.
-func (n *source) lastResort(advised proposal) string {
+func (n *source) lastResort(advised proposal) model.Phrase {
 	if len(n.run.New) > 0 {
-		return "add --allow-loss to give these rows up, or only mark the named files as read: " + n.commandToMark(advised.named)
+		return model.Phrasef("add --allow-loss to give these rows up, or only mark the named files as read: %s",
+			n.commandToMark(advised.named))
 	}
 	lossy := n.proposalFor(advised.named, advised.where)
 	lossy.allowLoss = true
-	return "if these rows are not needed, this command removes them permanently: " + n.commandAgain(lossy)
+	return model.Phrasef("if these rows are not needed, this command removes them permanently: %s",
+		n.commandAgain(lossy))
 }
 
 // proposalFor returns the job that takes some files as they are, and changes no rows of other files.
@@ -36,7 +39,7 @@ func (n *source) proposalFor(named []string, where string) proposal {
 }
 
 // commandAgain returns the command of a job with --again.
-func (n *source) commandAgain(advised proposal) string {
+func (n *source) commandAgain(advised proposal) model.Phrase {
 	s, where := n.job.ForRevision(), advised.where
 	s.Again, s.Widen = true, n.job.Widen
 	s.Input = n.run.InputsOfList()
@@ -48,16 +51,16 @@ func (n *source) commandAgain(advised proposal) string {
 	invisible := func(r rune) bool { return !unicode.IsPrint(r) }
 	switch {
 	case where == "" || len(s.PartitionBy) == 0:
-		return command
+		return model.Command(command)
 	case strings.ContainsFunc(where, special) || strings.ContainsFunc(where, invisible):
-		return command + " " + shell.Join("--where", where)
+		return model.Command(command + " " + shell.Join("--where", where))
 	}
-	return command + ` --where "` + where + `"`
+	return model.Command(command + ` --where "` + where + `"`)
 }
 
 // commandToMark returns the command of a job that marks some files as read.
-func (n *source) commandToMark(named []string) string {
+func (n *source) commandToMark(named []string) model.Phrase {
 	s := n.job.ForRevision()
 	s.FromNow, s.AsTheyAre = true, named
-	return shell.Join(shell.Job(*s.Spec())...)
+	return model.Command(shell.Join(shell.Job(*s.Spec())...))
 }

@@ -49,17 +49,17 @@ func (n *source) checkPartitioner(ctx context.Context) error {
 
 // repartitionAdvice returns how the rows of the output get the partitions of some flags. Text is not replaced: reading
 // and writing it again can change its spelling, as from 1.50 to 1.5.
-func (n *source) repartitionAdvice(flags string) string {
+func (n *source) repartitionAdvice(flags string) model.Phrase {
 	if n.output.Dataset.Text() {
-		return "choose another --out"
+		return model.Phrase{Text: "choose another --out"}
 	}
 	out := quote.Word(n.job.Out)
 	files := shell.Options(*n.job.Spec(), "format", "write_partition_columns", "sort_within", "target_file_size",
 		"row_group_size", "max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "file_name",
 		"row_group_rows")
-	return strings.TrimSpace(fmt.Sprintf(
-		"write all rows again first, which keeps the read list: sluice repartition %s --out %s --mode overwrite %s --merge-schema %s",
-		out, out, flags, shell.Join(files...)))
+	options := strings.TrimSpace(flags + " --merge-schema " + shell.Join(files...))
+	return model.Phrasef("write all rows again first, which keeps the read list: %s",
+		model.Command("sluice repartition "+out+" --out "+out+" --mode overwrite "+options))
 }
 
 // partitionerOf returns the flags of a job that select the partition of a row, in the spelling that read lists store.

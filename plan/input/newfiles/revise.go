@@ -238,13 +238,13 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 		return nil
 	}
 	if n.query != nil || len(run.List.Queries) > 0 {
-		run.Advise("record it as read, and then replace its rows by the query without --new, and with --mode " +
-			"overwrite_partitions; this command records it: " + n.commandToMark(named))
+		run.Advise(model.Phrasef("record it as read, and then replace its rows by the query without --new, and with --mode "+
+			"overwrite_partitions; this command records it: %s", n.commandToMark(named)))
 		return nil
 	}
 	if toTable {
-		run.Advise("in a table, record it as read, and then replace its rows by a job with --mode overwrite_partitions or " +
-			"overwrite; this command records it: " + n.commandToMark(named))
+		run.Advise(model.Phrasef("in a table, record it as read, and then replace its rows by a job with --mode "+
+			"overwrite_partitions or overwrite; this command records it: %s", n.commandToMark(named)))
 		return nil
 	}
 	changes, err := run.ChangedRows(ctx)
@@ -256,7 +256,7 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 		return nil
 	}
 	if copies := run.Altered.DescribeCopies(); copies != "" {
-		run.Advise(copies + "; the next job then prints a command")
+		run.Advise(model.Phrasef("%s; the next job then prints a command", copies))
 		return nil
 	}
 	if err := n.lookAtOutput(ctx); err != nil {
@@ -289,7 +289,7 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 			return nil
 		}
 	}
-	run.Advise(caveat + advised.adviceToReplace(named, where))
+	run.Advise(model.Phrasef("%s%s", caveat, advised.adviceToReplace(named, where)))
 	run.Notes = append(run.Notes, obstacles...)
 	return nil
 }

@@ -41,7 +41,7 @@ type selection struct {
 	// unless optionsWorked is set.
 	suspectErr error
 	// firstAside describes the first file that was set aside.
-	firstAside string
+	firstAside model.Phrase
 }
 
 // surveyOfFitting returns the survey of the new files that fit; nil if there are none. The others are removed from the
@@ -74,7 +74,7 @@ func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err err
 		s, err = c.surveyOfCompatible(ctx)
 	}
 	n.job.Typing = c.request.Job.Typing // with the types of late values
-	if err == nil && c.firstAside != "" && n.job.KeepsFeedOrder() {
+	if err == nil && c.firstAside.Text != "" && n.job.KeepsFeedOrder() {
 		return nil, model.Failf(model.ReasonUser, "%s\nthe upsert stops at such a file, because loading it later "+
 			"could undo newer changes: correct the file or the options, or leave it out with --exclude", c.firstAside)
 	}
@@ -130,8 +130,10 @@ func (c *selection) setAside(f parquet.Found, err error, waits bool) {
 	if rest, isSubject := strings.CutPrefix(why, f.Path+" lacks "); isSubject {
 		why = "it lacks " + rest
 	}
-	c.firstAside = cmp.Or(c.firstAside, f.Path+": "+why)
-	c.run.SetAside(f, why, waits)
+	reason := model.Phrasef("%v", err)
+	reason.Text = why
+	c.firstAside = cmp.Or(c.firstAside, model.Phrasef("%s: %s", f.Path, reason))
+	c.run.SetAsideQuoting(f, reason, waits)
 }
 
 // setAsideAll removes the files that have an error. errs has an entry for each file.

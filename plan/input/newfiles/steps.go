@@ -155,7 +155,7 @@ func (n *source) followPartitioning() {
 	}
 	where := partitions{names: model.DirectoryColumns(n.job.PartitionBy)}.conditionForAll()
 	list.Unfinished = []readlist.Unfinished{{Where: where, Partitioner: own,
-		Command: n.commandAgain(proposal{where: where, keep: true})}}
+		Command: n.commandAgain(proposal{where: where, keep: true}).Text}}
 }
 
 // recordStep sets what the list stores about a choice, and returns a warning if rows are missing after the job.
@@ -176,7 +176,7 @@ func (n *source) recordStep(ctx context.Context, c *choice) (model.Notes, error)
 	again.Later = lists.Set(listing.Paths(filesOf(slices.DeleteFunc(slices.Clone(c.later),
 		func(g *group) bool { return !g.revised }))))
 	u := readlist.Unfinished{Where: n.unfinishedKey(), Runs: runsOf(c.later), Partitioner: partitionerOf(&n.job),
-		Command: n.commandAgain(proposal{where: n.job.Where, keep: true})}
+		Command: n.commandAgain(proposal{where: n.job.Where, keep: true}).Text}
 	again.Unfinished = append(again.Unfinished, u)
 	return append(notes, model.CodeFilesLeft.Warningf(
 		"another job has to read %s with other options, so the partitions lack these rows until the next job has "+

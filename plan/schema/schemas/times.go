@@ -39,10 +39,16 @@ func (e *NoTimes) Error() string { return e.Unwrap().Error() }
 // Unwrap returns the *model.Failure.
 func (e *NoTimes) Unwrap() error {
 	if advice := e.advise(e.Values); advice != "" {
-		return model.Failf(model.ReasonUser, "%s: %s", e.problem, advice)
+		phrase := model.Phrase{Text: advice}
+		if len(e.Values) > 0 {
+			phrase.Values = model.Values(exampleOf(e.Values)).In(advice)
+		}
+		return model.Failf(model.ReasonUser, "%s: %s", e.problem, phrase)
 	}
 	return e.otherwise
 }
+
+func exampleOf(values []string) string { return fmt.Sprintf("%.60q", values[0]) }
 
 // NeedsTimes returns the error for an entry of partition_by that is computed from a column without times.
 func (p Purpose) NeedsTimes(entry string, column schema.Node, in *footers.Input) error {
@@ -62,7 +68,7 @@ func (p Purpose) NeedsTimes(entry string, column schema.Node, in *footers.Input)
 		}
 		example := ""
 		if len(values) > 0 {
-			example = fmt.Sprintf(", such as %.60q,", values[0])
+			example = ", such as " + exampleOf(values) + ","
 		}
 		return "its values" + example + " do not share a known date or time format: use a query, --type with " +
 			"--timestamp-format, or a unit for epoch numbers, as in --type ts=timestamp:ms"

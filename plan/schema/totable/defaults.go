@@ -52,7 +52,7 @@ func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, job *compil
 		return err
 	}
 	if err := m.ToTable(fit.Schema, to, "the input"); err != nil {
-		return model.Failf(model.ReasonUser, "%s", err.Error()) // no other file of the input would help
+		return model.Failf(model.ReasonUser, "%v", err) // no other file of the input would help
 	}
 	err = t.checkGroupDefaults(fields, fit.Schema, own.Schema)
 	for i := 0; err == nil && i < len(own.Input.Kinds); i++ {

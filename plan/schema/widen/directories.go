@@ -37,7 +37,7 @@ func Directories(job *compiled.Job, d *existing.DataSet) (*existing.DataSet, err
 			if err != nil {
 				return "", &GivenTypeError{model.Failf(model.ReasonUser,
 					"type: %s: partition column %q has the value %q in %s, which %v: state its form with --date-format or "+
-						"--timestamp-format, or rename that directory", option, column, text, file, err)}
+						"--timestamp-format, or rename that directory", option, column, model.Value(text), file, err)}
 			}
 			return hive.Dir(column, []byte(value), false)
 		}

@@ -35,6 +35,7 @@ func config() rapid.MakeConfig {
 		return model.Failure{Code: model.Code(text.Draw(t, "code")),
 			Busy: rapid.Bool().Draw(t, "busy"), Reason: model.Reason(text.Draw(t, "reason")),
 			Message: text.Draw(t, "message"), Stale: rapid.Bool().Draw(t, "stale"),
+			Command: text.Draw(t, "command"), Values: model.Values(text.Draw(t, "values")),
 			Unreached: model.Unreached(text.Draw(t, "unreached")),
 			Fetch:     rapid.OneOf(rapid.Just[*model.FetchFailed](nil), fetch).Draw(t, "fetch")}
 	})

@@ -175,7 +175,7 @@ func New(c Config) (*Source, error) {
 func (s *Source) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, error) {
 	groups, err := s.load(ctx, want)
 	if errors.Is(err, io.EOF) && !input.IsEnd(err) { // the caller would take it for the end of the input
-		err = model.Failf(model.AsFailure(err, model.ReasonIO).Reason, "%s", err.Error())
+		err = model.Failf(model.AsFailure(err, model.ReasonIO).Reason, "%v", err)
 	}
 	return groups, err
 }

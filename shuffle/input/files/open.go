@@ -143,7 +143,9 @@ func isBadFile(err error) bool {
 
 // badFile describes a file that is skipped because of an error.
 func badFile(path string, rows int64, err error) *model.BadFile {
-	return &model.BadFile{Path: path, Rows: rows, Error: err.Error(), Unreached: model.UnreachedBy(err, nil) != ""}
+	bad := model.BadFileOf(path, err)
+	bad.Rows, bad.Unreached = rows, model.UnreachedBy(err, nil) != ""
+	return &bad
 }
 
 // changed is the failure of a file that is not the one that was planned. Another executor can have the right one, if

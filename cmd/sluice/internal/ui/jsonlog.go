@@ -46,7 +46,8 @@ func (c *Console) Error(line string) {
 		l.record(slog.LevelError, line)
 		return
 	}
-	c.Line("%s", c.wrapped(messagePrefix+brief.Message(c.redacted(line)))) // a part of a secret would not be found
+	line = brief.Message(c.redacted(line)) // a part of a secret would not be found
+	c.Line("%s", c.wrapped(messagePrefix+line, messageIndent))
 }
 
 // Flush writes a last line that has no line end.

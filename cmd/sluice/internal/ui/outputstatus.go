@@ -110,7 +110,8 @@ func (p *printer) readList(s *status.Output) {
 		p.line("\nSet aside, and tried again by each job with --new:")
 	}
 	for _, a := range s.SetAside[:min(len(s.SetAside), shownRows)] {
-		p.line("  %s (since %s)\n    %s", a.Path, moment(a.Since), a.Why)
+		p.line("  %s (since %s)", a.Path, moment(a.Since))
+		p.indented("    "+a.Why, len("    "))
 	}
 	p.more(s.NumSetAside)
 	if len(s.Duplicates) > 0 {

@@ -35,6 +35,12 @@ func (p *printer) pair(name, format string, a ...any) {
 	p.line("  %-13s %s", name, fmt.Sprintf(format, a...))
 }
 
+// explained is pair for a message, which can have a command.
+func (p *printer) explained(name, text string) {
+	label := fmt.Sprintf("  %-13s ", name)
+	p.indented(label+text, len(label))
+}
+
 // Receipt prints the receipt of a job.
 func Receipt(w io.Writer, r model.Receipt) error { return receipt(w, r, false) }
 
@@ -237,7 +243,7 @@ func (p *printer) setAside(r *model.LandingReceipt) {
 func (p *printer) unread(label string, files []model.SetAside, all int64) {
 	shown := files[:min(len(files), shownSetAside)]
 	for _, a := range shown {
-		p.pair(label, "%s: %s", a.Path, a.Why)
+		p.explained(label, a.Path+": "+a.Why)
 	}
 	if more := all - int64(len(shown)); more > 0 {
 		p.pair(label, "%s more: see `sluice status`", Count(more))

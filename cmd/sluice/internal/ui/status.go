@@ -98,7 +98,7 @@ func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 	p.pair("submitted", "%s, %s", j.Submitted.Format(time.RFC3339), since(now, j.Submitted))
 	p.pair("time", "%s", units.Duration(age(j, now)))
 	if j.Failure != nil {
-		p.pair("failure", "%s (%s)", strings.ReplaceAll(j.Failure.Message, "\n", "; "), j.Failure.Reason)
+		p.explained("failure", fmt.Sprintf("%s (%s)", strings.ReplaceAll(j.Failure.Message, "\n", "; "), j.Failure.Reason))
 	}
 	for _, w := range j.AllWarnings() {
 		p.note("  ", w)

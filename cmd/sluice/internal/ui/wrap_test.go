@@ -10,7 +10,7 @@ import (
 func TestNotesWrapBetweenWordsOnlyOnATerminal(t *testing.T) {
 	note := model.CodeColumnsDiffer.Note("the job's files lack \"my city\": `sluice compact --unify my/lake` adds it")
 	var terminal, pipe strings.Builder
-	(&printer{w: &Screen{W: &terminal, Width: 30}}).note("", note)
+	(&printer{w: &Screen{W: &terminal, Width: 36}}).note("", note)
 	(&printer{w: &pipe}).note("", note)
 	want := "note: the job's files lack\n  \"my city\":\n  `sluice compact --unify my/lake`\n  adds it\n"
 	if terminal.String() != want {
@@ -18,6 +18,20 @@ func TestNotesWrapBetweenWordsOnlyOnATerminal(t *testing.T) {
 	}
 	if want := note.Labelled() + "\n"; pipe.String() != want {
 		t.Errorf("a pipe gets %q, want %q", pipe.String(), want)
+	}
+}
+
+func TestALongCommandIsContinuedBetweenItsArguments(t *testing.T) {
+	const command = `sluice repartition 'my lake' --out 'it'\''s new' --where "day = 'a b'" --type='n=decimal(9, 2)'`
+	const continued = "  sluice repartition 'my lake' \\\n  --out 'it'\\''s new' --where \\\n  \"day = 'a b'\" \\\n" +
+		"  --type='n=decimal(9, 2)'"
+	for message, want := range map[string]string{
+		"this helps: " + command:           "this helps:\n" + continued,
+		"run `" + command + "`, then wait": "run\n  `" + continued[2:] + "`, then\n  wait",
+	} {
+		if got := Wrapped(message, 34); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
 	}
 }
 

@@ -276,7 +276,11 @@ type Failure struct {
 	// Set if an attempt has not reached an input or its output: one of the values of model.Unreached.
 	Unreached string `protobuf:"bytes,940,opt,name=unreached" json:"unreached,omitempty"`
 	// One of the values of model.Code, for the few failures that a program treats differently from others.
-	Code          string `protobuf:"bytes,330,opt,name=code" json:"code,omitempty"`
+	Code string `protobuf:"bytes,330,opt,name=code" json:"code,omitempty"`
+	// The command line that the message recommends; empty for none.
+	Command string `protobuf:"bytes,231,opt,name=command" json:"command,omitempty"`
+	// The parts of the message that come from the data, one on each line.
+	Values        string `protobuf:"bytes,232,opt,name=values" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,6 +367,20 @@ func (x *Failure) GetUnreached() string {
 func (x *Failure) GetCode() string {
 	if x != nil {
 		return x.Code
+	}
+	return ""
+}
+
+func (x *Failure) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *Failure) GetValues() string {
+	if x != nil {
+		return x.Values
 	}
 	return ""
 }
@@ -457,7 +475,7 @@ const file_sluice_model_v1_ids_proto_rawDesc = "" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\":\n" +
 	"\fPartitionKey\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xe4\x01\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\x98\x02\n" +
 	"\aFailure\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x122\n" +
@@ -466,7 +484,9 @@ const file_sluice_model_v1_ids_proto_rawDesc = "" +
 	"\x04busy\x18\x84\x02 \x01(\bR\x04busy\x12\x15\n" +
 	"\x05stale\x18\xd8\x04 \x01(\bR\x05stale\x12\x1d\n" +
 	"\tunreached\x18\xac\a \x01(\tR\tunreached\x12\x13\n" +
-	"\x04code\x18\xca\x02 \x01(\tR\x04code\"\xaa\x01\n" +
+	"\x04code\x18\xca\x02 \x01(\tR\x04code\x12\x19\n" +
+	"\acommand\x18\xe7\x01 \x01(\tR\acommand\x12\x17\n" +
+	"\x06values\x18\xe8\x01 \x01(\tR\x06values\"\xaa\x01\n" +
 	"\vFetchFailed\x124\n" +
 	"\x06holder\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x124\n" +
 	"\aattempt\x18\x02 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12\x14\n" +

@@ -2362,7 +2362,9 @@ type Note struct {
 	// The job that it proposes, as a command line; empty for none.
 	Command string `protobuf:"bytes,4,opt,name=command" json:"command,omitempty"`
 	// It only repeats what the user has said, so output for people leaves it out.
-	Quiet         bool `protobuf:"varint,5,opt,name=quiet" json:"quiet,omitempty"`
+	Quiet bool `protobuf:"varint,5,opt,name=quiet" json:"quiet,omitempty"`
+	// The parts of the text that come from the data, one on each line.
+	Values        string `protobuf:"bytes,232,opt,name=values" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2430,6 +2432,13 @@ func (x *Note) GetQuiet() bool {
 		return x.Quiet
 	}
 	return false
+}
+
+func (x *Note) GetValues() string {
+	if x != nil {
+		return x.Values
+	}
+	return ""
 }
 
 // Receipt is the summary of a finished job.
@@ -3125,7 +3134,11 @@ type SetAside struct {
 	// The file.
 	Path string `protobuf:"bytes,1,opt,name=path" json:"path,omitempty"`
 	// The reason.
-	Why           string `protobuf:"bytes,2,opt,name=why" json:"why,omitempty"`
+	Why string `protobuf:"bytes,2,opt,name=why" json:"why,omitempty"`
+	// The command line that the reason recommends; empty for none.
+	Command string `protobuf:"bytes,231,opt,name=command" json:"command,omitempty"`
+	// The parts of the reason that come from the data, one on each line.
+	Values        string `protobuf:"bytes,232,opt,name=values" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3170,6 +3183,20 @@ func (x *SetAside) GetPath() string {
 func (x *SetAside) GetWhy() string {
 	if x != nil {
 		return x.Why
+	}
+	return ""
+}
+
+func (x *SetAside) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *SetAside) GetValues() string {
+	if x != nil {
+		return x.Values
 	}
 	return ""
 }
@@ -3810,13 +3837,14 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	" \x01(\tR\afailure\x12\x14\n" +
 	"\x05notes\x18\v \x03(\tR\x05notes\x12\x18\n" +
 	"\adeleted\x18\f \x01(\x03R\adeleted\x129\n" +
-	"\fnote_details\x18\xca\x02 \x03(\v2\x15.sluice.model.v1.NoteR\vnoteDetails\"z\n" +
+	"\fnote_details\x18\xca\x02 \x03(\v2\x15.sluice.model.v1.NoteR\vnoteDetails\"\x93\x01\n" +
 	"\x04Note\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x1a\n" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\tR\acommand\x12\x14\n" +
-	"\x05quiet\x18\x05 \x01(\bR\x05quiet\"\xb2\r\n" +
+	"\x05quiet\x18\x05 \x01(\bR\x05quiet\x12\x17\n" +
+	"\x06values\x18\xe8\x01 \x01(\tR\x06values\"\xb2\r\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3896,10 +3924,12 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x0enum_duplicates\x18\b \x01(\x03R\rnumDuplicates\x129\n" +
 	"\n" +
 	"duplicates\x18\t \x03(\v2\x19.sluice.model.v1.SetAsideR\n" +
-	"duplicates\"0\n" +
+	"duplicates\"d\n" +
 	"\bSetAside\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x10\n" +
-	"\x03why\x18\x02 \x01(\tR\x03why\"\xc6\x03\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\x12\x19\n" +
+	"\acommand\x18\xe7\x01 \x01(\tR\acommand\x12\x17\n" +
+	"\x06values\x18\xe8\x01 \x01(\tR\x06values\"\xc6\x03\n" +
 	"\x0eExecutorStatus\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x14\n" +

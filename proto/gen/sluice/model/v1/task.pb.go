@@ -2137,6 +2137,8 @@ type BadRecords struct {
 	Rescued int64 `protobuf:"varint,5,opt,name=rescued" json:"rescued,omitempty"`
 	// Number of these texts.
 	RescuedValues int64 `protobuf:"varint,6,opt,name=rescued_values,json=rescuedValues" json:"rescued_values,omitempty"`
+	// The parts of the descriptions that come from the data, one on each line.
+	FirstValues   string `protobuf:"bytes,232,opt,name=first_values,json=firstValues" json:"first_values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2213,6 +2215,13 @@ func (x *BadRecords) GetRescuedValues() int64 {
 	return 0
 }
 
+func (x *BadRecords) GetFirstValues() string {
+	if x != nil {
+		return x.FirstValues
+	}
+	return ""
+}
+
 // BadFile is a damaged input file that was skipped.
 type BadFile struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2222,6 +2231,8 @@ type BadFile struct {
 	Rows int64 `protobuf:"varint,2,opt,name=rows" json:"rows,omitempty"`
 	// The error that occurred when it was read.
 	Error string `protobuf:"bytes,3,opt,name=error" json:"error,omitempty"`
+	// The parts of the error that come from the data, one on each line.
+	Values string `protobuf:"bytes,232,opt,name=values" json:"values,omitempty"`
 	// The attempt was refused the bytes of the file. They can be intact.
 	Unreached     bool `protobuf:"varint,940,opt,name=unreached" json:"unreached,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2275,6 +2286,13 @@ func (x *BadFile) GetRows() int64 {
 func (x *BadFile) GetError() string {
 	if x != nil {
 		return x.Error
+	}
+	return ""
+}
+
+func (x *BadFile) GetValues() string {
+	if x != nil {
+		return x.Values
 	}
 	return ""
 }
@@ -3582,7 +3600,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vContentHash\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x17\n" +
 	"\arow_sum\x18\x02 \x01(\x06R\x06rowSum\x125\n" +
-	"\acolumns\x18\x03 \x03(\v2\x1b.sluice.model.v1.ColumnHashR\acolumns\"\xad\x01\n" +
+	"\acolumns\x18\x03 \x03(\v2\x1b.sluice.model.v1.ColumnHashR\acolumns\"\xd1\x01\n" +
 	"\n" +
 	"BadRecords\x12\x18\n" +
 	"\askipped\x18\x01 \x01(\x03R\askipped\x12\x16\n" +
@@ -3590,11 +3608,13 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06values\x18\x03 \x01(\x03R\x06values\x12\x14\n" +
 	"\x05first\x18\x04 \x03(\tR\x05first\x12\x18\n" +
 	"\arescued\x18\x05 \x01(\x03R\arescued\x12%\n" +
-	"\x0erescued_values\x18\x06 \x01(\x03R\rrescuedValues\"f\n" +
+	"\x0erescued_values\x18\x06 \x01(\x03R\rrescuedValues\x12\"\n" +
+	"\ffirst_values\x18\xe8\x01 \x01(\tR\vfirstValues\"\x7f\n" +
 	"\aBadFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\x12\x1d\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x17\n" +
+	"\x06values\x18\xe8\x01 \x01(\tR\x06values\x12\x1d\n" +
 	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\xae\a\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
