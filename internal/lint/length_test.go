@@ -144,7 +144,7 @@ func (s scope) result(call *ast.CallExpr) string {
 	if text, ok := abbreviations[name]; ok {
 		return text
 	}
-	if name != "Sprintf" && !slices.Contains(messageMakers, name) {
+	if name != "Sprintf" && name != "Phrasef" && !slices.Contains(messageMakers, name) {
 		return s.named(call.Fun)
 	}
 	for len(args) > 1 && (name == "bad" && len(args) == len(call.Args) || classifies(args[0])) {

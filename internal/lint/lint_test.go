@@ -181,7 +181,7 @@ func TestHouseRules(t *testing.T) {
 	}
 	for _, s := range all {
 		for _, check := range []func(source) []string{checkImports, checkPurity, checkSleep, checkCleanups, checkNilErrors,
-			checkZones, checkSteps, checkOnePlace, checkTypeOption} {
+			checkZones, checkSteps, checkOnePlace, checkTypeOption, checkValues} {
 			for _, f := range check(s) {
 				t.Errorf("%s/%s %s", s.dir, s.name, f)
 			}
@@ -255,6 +255,9 @@ func TestTheRulesFindWhatTheyForbid(t *testing.T) {
 		{"model", "a.go", `func f() { if n == 0 || err != nil { fmt.Errorf("%w", err) } }`, checkNilErrors, "can be nil"},
 		{"model", "a.go", `func f() { switch { case err != nil || a || b: g(model.Failf("%v", err)) } }`, checkNilErrors,
 			"can be nil"},
+		{"formats", "a.go", `func f() { model.Failf(r, "column %q has the value %q", c, v) }`, checkValues, "v is data"},
+		{"formats", "a.go", `func f() { fmt.Errorf("%q is bad", model.Value(v)) }`, checkValues, "is data"},
+		{"formats", "a.go", `func f() { model.Errorf("%q has the value %q", c, model.Value(v)) }`, checkValues, ""},
 		{"model", "a.go", `func f() { if n == 0 && err != nil { fmt.Errorf("%w", err) } }`, checkNilErrors, ""},
 		{"model", "a.go", `func f() { if n == 0 || err != nil { return err } }`, checkNilErrors, ""},
 	} {

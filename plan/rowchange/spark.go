@@ -47,7 +47,7 @@ func (p *planner) checkZonesOfKey(key *schema.Schema) error {
 			return model.Failf(model.ReasonUser, "unique_by: the directories of column %q in %s have times without a "+
 				"time zone, such as %q, so a key could get a second row: if they are in UTC, pass --writer-time-zone UTC; "+
 				"otherwise give the new rows the same local times, without a zone",
-				column.Name(), p.job.Out, example)
+				column.Name(), p.job.Out, model.Value(example))
 		}
 	}
 	return nil

@@ -46,7 +46,8 @@ func (a *Assigner) Group(own, groups int) { a.shared.own, a.shared.groups = max(
 // GroupedKey returns the key of a partition from its text in Paths: the number in big-endian order, then the path.
 func GroupedKey(text string) (model.PartitionKey, error) {
 	if len(text) < 4 {
-		return model.PartitionKey{}, model.Failf(model.ReasonCorruption, "the text %q of a partition key is too short", text)
+		return model.PartitionKey{}, model.Failf(model.ReasonCorruption, "the text %q of a partition key is too short",
+			model.Value(text))
 	}
 	return model.PartitionKey{Bucket: binary.BigEndian.Uint32([]byte(text)), Path: text[4:]}, nil
 }
