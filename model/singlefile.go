@@ -20,7 +20,8 @@ func (s *JobSpec) validateSingleFile(bad func(field, format string, a ...any)) {
 		bad("out", "%s is a directory: name a file, such as %sresult.parquet", s.Out, s.Out)
 	}
 	if s.Mode != ModeError && s.Mode != ModeOverwrite && !s.New && s.ReplaceWhere == "" {
-		bad("mode", "%s is for directories: for a single file, want error or overwrite", s.givenMode())
+		bad("mode", "%s is for directories: for a single file, want error or overwrite, which removes its rows; to keep "+
+			"them, name the file as an input, too, and write to another name", s.givenMode())
 	}
 	for key, set := range map[string]bool{
 		"partition_by": len(s.PartitionBy) > 0, "by": len(s.By) > 0, "range_by": len(s.RangeBy) > 0,
