@@ -16,7 +16,8 @@ import (
 )
 
 // If an expression orders a column of text by a time, as in day < '2025-01-01', the texts that are times are compared as
-// times: by its characters, 03/02/2026 would be the earlier day. Other texts are compared by their characters.
+// times: by its characters, 03/02/2026 would be the earlier day. A text that may be a date in an unknown form is
+// refused, and other texts are compared by their characters.
 
 // textWord precedes a value that is compared by its characters, although it has the form of a time.
 const textWord = "text"
@@ -49,7 +50,10 @@ func (f *Filter) OrdersTextByTime() (found bool) {
 // timeBound is the time by which a column of text is ordered.
 type timeBound struct {
 	textvalue.Time
-	// before and after are the days next to its day in UTC. No zone moves a text beyond them to its other side.
+	// isDay reports a date without a time. It is compared with the day that a text spells, in whatever zone.
+	isDay bool
+	// before and after are its day, or else those next to its day in UTC. No zone moves a text beyond them to its other
+	// side.
 	before, after []byte
 	zone          string // as it is written; "" for none and for UTC
 	column, text  string
@@ -60,16 +64,20 @@ type timeBound struct {
 // isOtherTime reports whether a value is a time in another form than that of parseTime. 10.11.12 and 20250101 are as
 // likely a version and a code.
 func isOtherTime(text string) bool {
-	if len(text) <= len("10.11.12") && !strings.Contains(text, "/") && !hasYearFirst(text) {
+	if _, isMonth := textinfer.FirstDay([]byte(text)); isMonth {
+		return leadingDigits(text) < len("2025") && strings.Trim(text, "0123456789") != "."
+	}
+	isShort := len(text) <= len("10.11.12") && !strings.Contains(text, "/") && !hasYearFirst(text)
+	if isShort || leadingDigits(text) > len("2025") {
 		return false
 	}
 	_, err := textinfer.TimeReader{}.Read([]byte(text))
 	return !errors.Is(err, textinfer.ErrNoTime)
 }
 
-func hasYearFirst(text string) bool {
-	return len(text)-len(strings.TrimLeft(text, "0123456789")) == len("2025")
-}
+func leadingDigits(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
+
+func hasYearFirst(text string) bool { return leadingDigits(text) == len("2025") }
 
 // timeBoundOf returns the bound for a value that a column of text is ordered by; nil if the value is no time.
 func (f *Filter) timeBoundOf(column, text string) (_ *timeBound, err error) {
@@ -89,10 +97,13 @@ func (f *Filter) timeBoundOf(column, text string) (_ *timeBound, err error) {
 		return nil, model.Failf(model.ReasonUser, "where: column %q is text, and %q has the form of a date: write it "+
 			"as in '2025-01-31' to compare times, or write %s to compare characters", column, text, AsText(text))
 	}
-	day := time.Unix(b.Seconds, 0).UTC()
-	b.before = day.AddDate(0, 0, -1).AppendFormat(nil, time.DateOnly)
+	day, margin := time.Unix(b.Seconds, 0).UTC(), 1
+	if b.isDay = len(text) <= len(time.DateOnly); b.isDay {
+		margin = 0
+	}
+	b.before = day.AddDate(0, 0, -margin).AppendFormat(nil, time.DateOnly)
 	b.after = []byte("9999-12-31")
-	if next := day.AddDate(0, 0, 1); next.Year() <= 9999 {
+	if next := day.AddDate(0, 0, margin); next.Year() <= 9999 {
 		b.after = next.AppendFormat(nil, time.DateOnly)
 	}
 	if f.formats != nil {
@@ -114,22 +125,55 @@ func (b *timeBound) compare(value []byte) (int, error) {
 		}
 	}
 	t, err := b.reader.Read(value)
+	if errors.Is(err, textinfer.ErrNoTime) {
+		var isMonth bool
+		if t, isMonth = textinfer.FirstDay(value); !isMonth {
+			return b.compareOther(value)
+		}
+		err = nil
+	}
 	switch {
-	case errors.Is(err, textinfer.ErrNoTime):
-		return cmp.Compare(string(value), b.text), nil
 	case err != nil:
 		return 0, b.errOpen(string(value))
 	case b.zone != "" && !t.Zoned:
 		return 0, model.Failf(model.ReasonUser, "where: %q cannot be compared with column %q, which has times without a "+
 			"zone, such as %q: remove %s", b.text, b.column, model.Value(brief.Value(value)), b.zone)
+	case b.isDay:
+		t.Seconds += t.Offset
 	}
 	return t.Compare(b.Time), nil
+}
+
+// compareOther is compare for a text that is in no known form of a time.
+func (b *timeBound) compareOther(value []byte) (int, error) {
+	if year, ok := firstYear(value); ok && !textvalue.BeginsWithDay(value) {
+		if c := bytes.Compare(year, b.before[:len(year)]); c < 0 || bytes.Compare(year, b.after[:len(year)]) > 0 {
+			return c, nil
+		}
+	}
+	if textvalue.BeginsWithDay(value) || !textinfer.MayBeDate(value) {
+		return cmp.Compare(string(value), b.text), nil
+	}
+	return 0, b.errOpen(string(value))
+}
+
+// firstYear returns the year with which a text such as 2026-W10 or 2026030209 begins.
+func firstYear(text []byte) (year []byte, ok bool) {
+	year = text[:min(len(text), len("2026"))]
+	if leadingDigits(string(text)) < len("20260302") {
+		return year, hasYearFirst(string(text)) && textinfer.IsYear(year)
+	}
+	_, err := textinfer.TimeReader{}.Read(text[:len("20260302")])
+	return year, err == nil && textinfer.IsYear(year)
 }
 
 func (b *timeBound) errOpen(value string) error {
 	advice := "name the partitions with = or in"
 	if b.hasOptions {
 		advice = "state their form with " + textinfer.PatternAdvice(value)
+	}
+	if !textinfer.HasOtherDateForm([]byte(value)) {
+		advice += ", or write " + AsText(b.text) + " to compare characters"
 	}
 	return model.Failf(model.ReasonUser, "column %q has texts such as %q, which do not show what date they are, so "+
 		"they cannot be compared with %q: %s", b.column, model.Value(brief.Value(value)), b.text, advice)
@@ -162,18 +206,28 @@ func (n *node) mayAsTimes(low, high []byte) (canHold, canFail bool) {
 	return true, true
 }
 
-// shortDate matches a year, a month, or a day without separators. Such a value may as well be a code, so it is compared
-// by its characters.
-var shortDate = lazy.Regexp(`^(19|20)\d\d(-?[01]\d|[01]\d[0-3]\d)?$`)
+// shortDate matches a year, a month, or a time without separators. Such a value may as well be a code, so it is
+// compared by its characters.
+var shortDate = lazy.Regexp(`^(19|20)\d\d(-?[01]\d|[01]\d[0-3]\d([T_]?(\d\d){1,3}Z?)?)?$`)
 
 // contradictsShortDate reports whether a text is a date whose characters cannot be compared with those of the node's
 // value, which matches shortDate.
 func (n *node) contradictsShortDate(text []byte) bool {
 	value := n.values[0].text
+	const year = len("2025")
+	hasHyphen := len(value) > year && value[year] == '-'
 	if textvalue.BeginsWithDay(text) {
-		return len(value) > len("2025") && value[len("2025")] != '-'
+		return len(value) > year && !hasHyphen
 	}
-	return textinfer.HasOtherDateForm(text) && (len(value) > len("2025") || !hasYearFirst(string(text)))
+	if len(text) > year && text[year]-'0' <= 9 && textinfer.IsYear(text[:year]) { // it has no separators
+		return hasHyphen
+	}
+	_, isMonth := textinfer.FirstDay(text)
+	if !textinfer.HasOtherDateForm(text) && (!isMonth || len(text) == year) {
+		return false
+	}
+	isLikeValue := isMonth && hasHyphen && shortDate().Match(text)
+	return !hasYearFirst(string(text)) || (len(value) > year && !isLikeValue)
 }
 
 func (n *node) errShortDate(text []byte) error {

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/lazy"
@@ -47,7 +49,7 @@ func (r TimeReader) Read(b []byte) (textvalue.Time, error) {
 			return t, nil
 		}
 	}
-	for _, p := range sortableForms() {
+	for _, p := range certainForms() {
 		if t, ok := p.Time(b); ok {
 			return t, nil
 		}
@@ -78,10 +80,12 @@ func (r TimeReader) readOtherForm(b []byte) (found textvalue.Time, err error) {
 	return found, err
 }
 
-// sortableForms begin with the year, and are common in names, although inference does not take them for times.
-var sortableForms = sync.OnceValue(func() []*textvalue.Pattern {
+// certainForms are common in names and in exports of SAS, although inference does not take them for times. Each text has
+// only one meaning in them.
+var certainForms = sync.OnceValue(func() []*textvalue.Pattern {
 	forms := []string{"yyyyMMdd", "yyyy-MM-dd'T'HH", "yyyy-MM-dd HH", "yyyy-MM-dd H:mm[:ss]", "yyyy-MM-dd HH:mm:ss,SSS",
-		"yyyy-MM-dd h:mm[:ss] a"}
+		"yyyy-MM-dd h:mm[:ss] a", "yyyyMMddHHmm[ss]", "yyyyMMdd'T'HHmm[ss][X]", "yyyyMMdd_HHmm[ss]",
+		"dMMMyyyy[:H:mm[:ss]]"}
 	return lists.Of(forms, func(text string) *textvalue.Pattern {
 		p, err := textvalue.NewPattern(text)
 		if err != nil {
@@ -95,7 +99,8 @@ var sortableForms = sync.OnceValue(func() []*textvalue.Pattern {
 // digits, as in dateForms.
 var otherDateForm = lazy.Regexp(`^(([0-3]?\d[/.-][0-3]?\d[/.-]\d{4}|\d\d?/[0-3]?\d/\d\d|\d\d[.-][0-3]\d[.-]\d\d|` +
 	`[12]\d{3}[/.-][01]?\d[/.-][0-3]?\d)($|[ ,T])|` +
-	`(?i:([a-z]{3,9},? )?(\d\d?[ /-]` + monthName + `[ /-]\d\d|` + monthName + ` +\d\d?,? .*\d{4})))`)
+	`(?i:([a-z]{3,9},? )?(\d\d?[ /-]` + monthName + `[ /-]\d\d|` + monthName + ` +\d\d?,? .*\d{4})|` +
+	`[0-3]?\d` + monthName + `(\d\d){1,2}($|[ :])))`)
 
 const monthName = `(jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t|tember)?|oct(ober)?|` +
 	`nov(ember)?|dec(ember)?)`
@@ -105,12 +110,83 @@ func HasOtherDateForm(b []byte) bool {
 	if len(b) < len("1/1/24") || textvalue.BeginsWithDay(b) {
 		return false
 	}
-	// These tests spare ids and hashes the regular expression.
-	head := b[:min(len(b), len("September "))]
-	if b[0]-'0' <= 9 {
-		return bytes.ContainsAny(head[:len("2024/")], "/.- ") && otherDateForm().Match(b)
+	// These tests spare ids, hashes and numbers the regular expression.
+	head := b[:min(len(b), len("30 September "))]
+	if b[0]-'0' > 9 {
+		return bytes.IndexByte(head, ' ') >= 0 && otherDateForm().Match(b)
 	}
-	return bytes.IndexByte(head, ' ') >= 0 && otherDateForm().Match(b)
+	if b[2] > '9' && b[3] > '9' && (len(b) <= len("02MAR2026") || bytes.ContainsAny(head[len("2MAR26"):], " :")) {
+		return otherDateForm().Match(b)
+	}
+	separators := 0
+	for _, c := range head {
+		if c == '/' || c == '.' || c == '-' || c == ' ' {
+			separators++
+		}
+	}
+	return separators > 1 && bytes.ContainsAny(head[:len("2024/")], "/.- ") && otherDateForm().Match(b)
+}
+
+// FirstDay returns the beginning of a year or a month that is written like 2026, 2026-03, 202603, 03/2026 or Mar 2026.
+func FirstDay(b []byte) (_ textvalue.Time, ok bool) {
+	const yearBytes = len("2026")
+	if b = bytes.TrimSpace(b); len(b) < yearBytes || len(b) > len("September, 2026") {
+		return textvalue.Time{}, false
+	}
+	year, rest := b[:yearBytes], b[yearBytes:]
+	yearFirst := IsYear(year)
+	if !yearFirst {
+		year, rest = b[len(b)-yearBytes:], b[:len(b)-yearBytes]
+	}
+	text := bytes.Trim(rest, "-/., ")
+	month := monthOf(text)
+	switch {
+	case len(rest) == 0:
+		month = 1
+	case month == 0 || text[0] > '9':
+	case len(text) == len(rest) && (!yearFirst || len(text) < 2), len(text) < 2 && bytes.IndexByte(rest, '.') >= 0:
+		month = 0 // a number, such as 122025 or 3.2025
+	}
+	if month == 0 || !IsYear(year) {
+		return textvalue.Time{}, false
+	}
+	number, _ := strconv.Atoi(string(year))
+	return textvalue.Time{Seconds: time.Date(number, month, 1, 0, 0, 0, 0, time.UTC).Unix()}, true
+}
+
+// IsYear reports whether a text is a year from 1900 to 2099.
+func IsYear(b []byte) bool {
+	return len(b) == len("2026") && (string(b[:2]) == "19" || string(b[:2]) == "20") && b[2]-'0' <= 9 && b[3]-'0' <= 9
+}
+
+// monthOf returns the month with a number or an English name, of which three letters suffice; 0 if there is none.
+func monthOf(b []byte) time.Month {
+	for m := time.January; m <= time.December; m++ {
+		name := m.String()
+		isName := len(b) >= len("Jan") && len(b) <= len(name) && strings.EqualFold(string(b), name[:len(b)])
+		if isName || (len(b) <= 2 && string(bytes.TrimPrefix(b, []byte("0"))) == strconv.Itoa(int(m))) {
+			return m
+		}
+	}
+	return 0
+}
+
+// namedMonth matches the name of a month next to a number.
+var namedMonth = lazy.Regexp(`(?i)\d\W*` + monthName + `|` + monthName + `\W*\d`)
+
+// MayBeDate reports whether a text that is in no known form has the parts of a date: four digits, two numbers, or a
+// number and a month.
+func MayBeDate(b []byte) bool {
+	digits, numbers := 0, 0
+	for i, c := range b {
+		if c-'0' <= 9 {
+			digits++
+			if i == 0 || b[i-1]-'0' > 9 {
+				numbers++
+			}
+		}
+	}
+	return digits >= len("2026") || numbers > 1 || (digits > 0 && namedMonth().Match(b))
 }
 
 // PatternAdvice returns the options that state the form of a text for which Read has returned ErrOpenTime.

@@ -13,6 +13,8 @@ type Time struct {
 	Seconds int64 // since 1970
 	Nanos   int
 	Zoned   bool
+	// Offset is the number of seconds by which the clock in the text is ahead of UTC.
+	Offset int64
 }
 
 // Compare returns -1, 0 or 1 if t is before, at or after o.
@@ -38,7 +40,9 @@ func (p *Pattern) Time(b []byte) (Time, bool) {
 	return m.time(), true
 }
 
-func (m *moment) time() Time { return Time{Seconds: m.seconds(), Nanos: m.nano, Zoned: m.zoned} }
+func (m *moment) time() Time {
+	return Time{Seconds: m.seconds(), Nanos: m.nano, Zoned: m.zoned, Offset: m.zone}
+}
 
 // seconds is the time since 1970, in UTC if there is a zone.
 func (m *moment) seconds() int64 {
