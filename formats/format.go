@@ -97,6 +97,8 @@ type Options struct {
 	Fixed []string
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool
+	// Exact are the columns that have textvalue.Formats.Exact if they have Strict.
+	Exact []string
 	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
 	Unit func(path string) time.Duration
 	// Truncates does the same for textvalue.Formats.Truncates.
@@ -125,11 +127,11 @@ func TextOptions(t model.TextOptions) Options {
 		CSV: csv.Options{
 			Delimiter: t.CSVDelimiter, Quote: t.CSVQuote, Escape: t.CSVEscape, NoHeader: t.CSVNoHeader, Null: t.CSVNull,
 			OneLine: t.CSVOneLine, DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat,
-			Header: t.CSVHeader, Encoding: t.Encoding, SkipLines: t.CSVSkipLines, Comment: t.CSVComment, Decimal: t.Decimal,
-			Boolean: t.CSVBoolean, Trim: t.CSVTrim, ByteOrderMark: t.CSVBOM,
+			Header: t.CSVHeader, Encoding: t.Encoding, SkipLines: t.CSVSkipLines, Comment: t.CSVComment,
+			Decimal: t.Decimal, Boolean: t.CSVBoolean, Trim: t.CSVTrim, ByteOrderMark: t.CSVBOM,
 		},
-		NDJSON: ndjson.Options{DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat, Encoding: t.Encoding,
-			Rows: t.JSONRows},
+		NDJSON: ndjson.Options{DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat,
+			Encoding: t.Encoding, Rows: t.JSONRows},
 		Limits: record.Limits{RecordBytes: int(t.MaxRecordSize)},
 	}
 }
@@ -142,7 +144,7 @@ func (o Options) csv(name string) csv.Options {
 	c.Limits = o.Limits
 	c.Unread, c.Renames = o.Unread, o.Renames
 	c.Strict, c.Unit = o.Strict, o.Unit
-	c.Truncates = o.Truncates
+	c.Truncates, c.Exact = o.Truncates, o.Exact
 	c = c.With(o.Dialect)
 	if c.Delimiter == "" {
 		c.Delimiter = csv.DelimiterOf(name)
@@ -157,7 +159,7 @@ func (o Options) ndjson() ndjson.Options {
 	n.Limits = o.Limits
 	n.Unread, n.Renames = o.Unread, o.Renames
 	n.Strict, n.Unit = o.Strict, o.Unit
-	n.Truncates = o.Truncates
+	n.Truncates, n.Exact = o.Truncates, o.Exact
 	return n.With(o.Dialect)
 }
 

@@ -78,7 +78,7 @@ func (r *Reader) typesOf(err error) error {
 			advice = "make the values text with " + typeFlag + layout.Quote(coltype.Text(column.Name, sqltype.Name(text)))
 		}
 	}
-	f := r.misfit(column, bad, truncation, advice)
+	f := r.misfit(column, bad, cmp.Or(truncation, roundingAdvice(column, bad)), advice)
 	if r.wider && !bad.Version {
 		f.Type = wider
 	}
@@ -86,7 +86,7 @@ func (r *Reader) typesOf(err error) error {
 }
 
 // misfit returns the failure of a value that does not fit the output, with the likeliest remedies. retype is the advice
-// that gives the column another type, and truncation the one for a time that is too fine, or "".
+// that gives the column another type, and truncation the one for a value that is too fine, or "".
 func (r *Reader) misfit(column arrow.Field, bad *record.BadRecord, truncation, retype string) *model.Failure {
 	if truncation != "" {
 		return model.Failf(model.ReasonInput, "%w; %s, or %s", bad, truncation, retype)
@@ -108,6 +108,14 @@ func (r *Reader) misfit(column arrow.Field, bad *record.BadRecord, truncation, r
 	}
 	return model.Failf(model.ReasonInput, "%w; new rows must fit %s: correct the record, %s, or %s", bad, r.output, rescue,
 		retype)
+}
+
+// roundingAdvice returns the option that rounds a number which a float does not keep; "" for other values.
+func roundingAdvice(column arrow.Field, bad *record.BadRecord) string {
+	if column.Type == nil || !strings.HasPrefix(bad.Problem, string(textvalue.ErrRounded)) {
+		return ""
+	}
+	return "round it with --type " + layout.Quote(coltype.Text(column.Name, sqltype.Name(column.Type)))
 }
 
 // fixedAdvice returns the options that read a value in a column whose type the user has set: its form, or the unit of a

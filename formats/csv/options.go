@@ -106,6 +106,8 @@ type Options struct {
 	Limits record.Limits     `json:"-"`
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool `json:"-"`
+	// Exact are the columns that have textvalue.Formats.Exact if they have Strict.
+	Exact []string `json:"-"`
 	// Versions is shared by the readers of a task; it may be nil.
 	Versions *VersionChecks `json:"-"`
 	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -109,6 +110,7 @@ func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.A
 		b := r.Builder.Field(i)
 		formats := set.formats
 		formats.Strict = set.Strict != nil && set.Strict(f.Name)
+		formats.Exact = formats.Strict && slices.Contains(set.Exact, f.Name)
 		formats.Truncates = set.Truncates != nil && set.Truncates(f.Name)
 		if set.Unit != nil {
 			formats.Unit = set.Unit(f.Name)

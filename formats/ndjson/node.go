@@ -2,6 +2,7 @@ package ndjson
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -66,6 +67,7 @@ func newNode(f arrow.Field, path string, b array.Builder, set *settings, depth i
 	}
 	n.formats = set.formats
 	n.formats.Strict = strict
+	n.formats.Exact = strict && slices.Contains(set.Exact, path)
 	n.formats.Truncates = set.Truncates != nil && set.Truncates(path)
 	if set.Unit != nil {
 		n.formats.Unit = set.Unit(path)

@@ -56,6 +56,8 @@ type Options struct {
 	Limits record.Limits     `json:"-"`
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool `json:"-"`
+	// Exact are the columns that have textvalue.Formats.Exact if they have Strict.
+	Exact []string `json:"-"`
 	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
 	Unit func(path string) time.Duration `json:"-"`
 	// Truncates does the same for textvalue.Formats.Truncates.

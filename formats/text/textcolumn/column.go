@@ -52,7 +52,7 @@ func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Co
 		c.many = manyInts
 	case id == arrow.FLOAT64 && width == 8:
 		c.convert = fixed(float64s(textvalue.NewFloat64s(formats), formats.Decimal != ','))
-		if formats.Decimal != ',' {
+		if formats.Decimal != ',' && !formats.Exact {
 			c.many = manyFloats
 		}
 	case id == arrow.TIMESTAMP && width == 8:

@@ -30,7 +30,7 @@ func NewAppender(b array.Builder, f *Formats) (Appender, error) {
 	if f == nil {
 		f = &Formats{}
 	}
-	if a := numbers(b); a != nil {
+	if a := numbers(b, f); a != nil {
 		return spelled(b, f, a), nil
 	}
 	if a := times(b, f); a != nil {
@@ -129,7 +129,7 @@ func parsed[T any](parse func(text []byte) (T, error), add func(T)) Appender {
 	}
 }
 
-func numbers(b array.Builder) Appender {
+func numbers(b array.Builder, f *Formats) Appender {
 	switch b := b.(type) {
 	case *array.Int8Builder:
 		return signedInts(b, math.MinInt8, math.MaxInt8)
@@ -148,19 +148,11 @@ func numbers(b array.Builder) Appender {
 	case *array.Uint64Builder:
 		return unsignedInts(b, math.MaxUint64)
 	case *array.Float64Builder:
-		return func(text []byte) error {
-			v, err := ParseFloat64(text)
-			if err != nil {
-				return err
-			}
-			b.Append(v)
-			return nil
-		}
+		return parsed(f.float64s(), b.Append)
 	case *array.Float32Builder:
-		parse := func(text []byte) (float64, error) { return parseFloat(text, 32) }
-		return parsed(parse, func(v float64) { b.Append(float32(v)) })
+		return parsed(f.float32s(), func(v float64) { b.Append(float32(v)) })
 	case *array.Float16Builder:
-		return parsed(parseHalf, b.Append)
+		return parsed(f.halves(), b.Append)
 	}
 	return decimals(b)
 }

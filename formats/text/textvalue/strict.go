@@ -17,7 +17,9 @@ const ErrCode = Misfit("is written like a code, which a number does not keep")
 const ErrNoZone = Misfit("has no time zone, unlike the other values")
 
 // NeedsType reports whether an error is that of a text which is read if the user sets the type of its column.
-func NeedsType(err error) bool { return errors.Is(err, ErrCode) || errors.Is(err, ErrNoZone) }
+func NeedsType(err error) bool {
+	return errors.Is(err, ErrCode) || errors.Is(err, ErrNoZone) || errors.Is(err, errRoundedKey)
+}
 
 // errExponent is the error of 1e3 in a column of integers. Programs write such values as 1e+03 or 1.0E3.
 const errExponent = Misfit("is not written like a whole number")
@@ -139,13 +141,13 @@ func NewInt32s(f *Formats) func(text []byte) (int64, error) {
 
 // NewFloat32s is NewFloat64s for 32 bits.
 func NewFloat32s(f *Formats) func(text []byte) (float64, error) {
-	return checked(f, arrow.FLOAT32, func(text []byte) (float64, error) { return parseFloat(text, 32) })
+	return checked(f, arrow.FLOAT32, f.float32s())
 }
 
 // NewFloat64s returns a function that reads numbers as an Appender does.
 func NewFloat64s(f *Formats) func(text []byte) (float64, error) {
-	parse := checked(f, arrow.FLOAT64, ParseFloat64)
-	if f.Decimal != 0 || !f.Strict {
+	parse := checked(f, arrow.FLOAT64, f.float64s())
+	if f.Decimal != 0 || !f.Strict || f.Exact {
 		return parse
 	}
 	return func(text []byte) (float64, error) {

@@ -29,9 +29,12 @@ type Formats struct {
 	// It applies to reading only, as do True and False, the words for booleans besides true and false.
 	Decimal     byte
 	True, False string
-	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode, and local times among points in
-	// time with ErrNoZone. It is for columns whose type the user has not set.
+	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode, local times among points in time
+	// with ErrNoZone, and numbers that a float would round with ErrRounded. It is for columns whose type the user has not
+	// set.
 	Strict bool
+	// Exact also refuses the numbers that a double would round. It is for columns that tell rows apart.
+	Exact bool
 	// Unit is that of numbers in a column of timestamps, dates or times of day; 0 refuses numbers.
 	Unit time.Duration
 	// Truncates drops the digits of a timestamp that its type cannot store.
