@@ -260,6 +260,30 @@ func (f *Filter) Ordered() map[string]string {
 	return columns
 }
 
+// Comparison is a test with <, <=, > or >= of a column of text, which the user has not asked to compare as characters.
+type Comparison struct {
+	Path  []string
+	Value string
+	// Accepts reports whether the test is true for a text that is less than Value (-1), equal to it, or greater.
+	Accepts func(order int) bool
+}
+
+// TextComparisons returns the tests whose result depends on the order of texts. f may be nil.
+func (f *Filter) TextComparisons() (all []Comparison) {
+	if f == nil {
+		return nil
+	}
+	f.root.each(func(n *node) {
+		if n.kind != kindCompare || n.op == "=" || !isText(n.test.leaf.Column()) || len(n.test.keys) == 0 {
+			return
+		}
+		if v := n.values[0]; !v.isText && !v.isTime && n.test.time == nil {
+			all = append(all, Comparison{Path: n.path, Value: v.text, Accepts: n.accepts})
+		}
+	})
+	return all
+}
+
 // ComparesTextNumbers reports whether the expression compares a column of text with a number.
 func (f *Filter) ComparesTextNumbers() bool {
 	found := false

@@ -51,6 +51,21 @@ func (v *surveyor) withCategories(ctx context.Context, s *Survey) (*Survey, erro
 	return s, nil
 }
 
+// checkOrderOfCategories refuses the conditions of a job that compare ordered categories by another order.
+func (v *surveyor) checkOrderOfCategories(ctx context.Context, s *Survey) error {
+	if v.OneOfMany {
+		return nil
+	}
+	files := cmp.Or(v.Categories, &category.Reader{FS: v.FS})
+	where, errWhere := s.Schema.Filter(&s.Job)
+	marks, errMarks := s.Schema.DeleteFilter(&s.Job)
+	if err := cmp.Or(errWhere, errMarks); err != nil {
+		return err
+	}
+	return cmp.Or(categories.CheckCondition(ctx, files, &s.Job, s.Schema.Input, "where", where),
+		categories.CheckCondition(ctx, files, &s.Job, s.Schema.Input, "delete_where", marks))
+}
+
 // refuseConflict returns an error if the job cannot write the files of the dataset again.
 func refuseConflict(r *Request, c categories.Conflict) error {
 	why := existing.CannotRewrite(&r.Job, r.Output.Dataset)

@@ -114,6 +114,9 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if s, err = v.withCategories(ctx, s); err != nil {
 		return nil, err
 	}
+	if err := v.checkOrderOfCategories(ctx, s); err != nil {
+		return nil, err
+	}
 	ofMarks, err := s.findDeletes(ctx, r)
 	if err != nil {
 		return nil, err
