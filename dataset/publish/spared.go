@@ -23,7 +23,8 @@ var documentNames = lists.Set(strings.Fields("readme license notice changelog ma
 // IsDocument reports whether a file is certain to have no rows: a part of a repository, a document or a picture.
 func IsDocument(file string) bool {
 	name := strings.ToLower(path.Base(file))
-	return RepositoryOf(file) != "" || documentSuffixes[path.Ext(name)] || documentNames[name]
+	return RepositoryOf(file) != "" || documentSuffixes[path.Ext(name)] || documentNames[name] ||
+		filenames.Of(name, false) == filenames.Document
 }
 
 // IsSpared reports whether an overwrite of a whole output leaves a file. It removes only what is known to belong to a

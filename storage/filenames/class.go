@@ -27,6 +27,10 @@ const (
 	Backup
 	// System is a file that an operating system or an office program adds to a directory.
 	System
+	// Document is a file for people that comes with a delivery, such as README.txt.
+	Document
+	// Checksum is a file with the checksums of others.
+	Checksum
 )
 
 // reason states why a file of a class other than Data and Hidden is not read.
@@ -36,6 +40,10 @@ func (c Class) reason() string {
 		return "is still being written or copied"
 	case Backup:
 		return "is a backup of another file"
+	case Document:
+		return "is a document"
+	case Checksum:
+		return "is a checksum"
 	}
 	return "belongs to the operating system or an office program"
 }
@@ -87,7 +95,12 @@ var endings = []struct {
 	{".in-progress", Unfinished}, // older releases of Flink
 	{"~", Backup}, {".bak", Backup}, {".orig", Backup}, {".old", Backup}, {".swp", Backup}, {".swo", Backup},
 	{":zone.identifier", System}, // the origin of a file that was copied from Windows
+	{".md", Document}, {".md5", Checksum}, {".sha256", Checksum},
 }
+
+// documentName matches the names, in lower case, of the usual documents. With an ending such as .csv, license and
+// changelog are the names of tables.
+var documentName = regexp.MustCompile(`^(readme|license|changelog)(\.(txt|rst|adoc|markdown|html?|pdf|rtf|docx?))?$`)
 
 var (
 	// rsync: .NAME.XXXXXX with random letters and digits.
@@ -129,6 +142,8 @@ func Of(name string, dir bool) Class {
 	switch {
 	case lower == "thumbs.db", lower == "ehthumbs.db", lower == "desktop.ini", strings.HasPrefix(name, "~$"):
 		return System
+	case len(name) <= len("changelog.markdown") && documentName.MatchString(lower):
+		return Document
 	case len(name) > 2 && name[0] == '#' && name[len(name)-1] == '#': // Emacs
 		return Backup
 	case len(name) > 9 && name[len(name)-9] == '.' && awsTemporary.MatchString(name) &&
@@ -154,7 +169,7 @@ func Classify(rel string) Class {
 // Notes describes files that are not read although they are located in an input: one note for each reason.
 func Notes(paths []string) []string {
 	var notes []string
-	for _, c := range []Class{Unfinished, Backup, System} {
+	for _, c := range []Class{Unfinished, Backup, System, Document, Checksum} {
 		files := lists.Filter(paths, func(p string) bool { return Of(p[strings.LastIndexByte(p, '/')+1:], false) == c })
 		switch {
 		case len(files) == 1:

@@ -13,6 +13,8 @@ func TestClassify(t *testing.T) {
 			"part-r-00000", "a.csv.1",
 			"download/a.csv", "data.download/a.csv", "backup/a.csv", "old/a.csv", "a.b.parquet", "snapshot/a",
 			"export.2024.12345678", "~user/a.csv", "a.partition", "bak",
+			"notes.txt", "app.log", "changelog.csv", "LICENSE.parquet", "readme.json", "licenses.txt", "README/a.csv",
+			"country=x.md/a.csv",
 		},
 		filenames.Hidden: {
 			"_SUCCESS", ".crc", "_sluice/a", "y.tmp/a", "a/.b/c", "a/b/_c", ".a.csv", ".a.ndjson", ".DS_Store",
@@ -26,8 +28,10 @@ func TestClassify(t *testing.T) {
 			"a.parquet.6c5aDeB1", "a.parquet.1f2e3d4c.partial", "a.csv_.gstmp", ".distcp.tmp.attempt_local_1",
 			"day=1/part-0.inprogress",
 		},
-		filenames.Backup: {"a.csv~", "a.csv.bak", "a.csv.BAK", "a.csv.orig", "a.csv.old", "a.csv.swp", "#a.csv#"},
-		filenames.System: {"Thumbs.db", "x/desktop.ini", "~$a.csv", "a.csv:Zone.Identifier"},
+		filenames.Backup:   {"a.csv~", "a.csv.bak", "a.csv.BAK", "a.csv.orig", "a.csv.old", "a.csv.swp", "#a.csv#"},
+		filenames.System:   {"Thumbs.db", "x/desktop.ini", "~$a.csv", "a.csv:Zone.Identifier"},
+		filenames.Document: {"README", "a/readme.txt", "LICENSE.txt", "CHANGELOG.rst", "columns.md"},
+		filenames.Checksum: {"a.csv.md5", "a.csv.SHA256"},
 	} {
 		for _, name := range names {
 			if got := filenames.Classify(name); got != class {
