@@ -13,6 +13,8 @@ WORD = r"""(?:'[^']*'|"[^"]*"|[^\s'"`;]*[^\s'"`,.:;])+"""
 OPTION = rf"(?:--widen|--merge-schema|--(?:type|select|date-format) (?!(?:or|and|to)\b){WORD})"
 COMMAND = r"sluice (?:repartition|query|compact|convert) [^`\n]+"
 ADVICE = re.compile(rf"`({COMMAND})`|^ +({COMMAND})$|({OPTION}(?: (?:and )?{OPTION})*)", re.MULTILINE)
+# A job that lists its columns is told how to change that list.
+TERM = re.compile(r"write '(\w+ as \w+)' in --select")
 
 
 def refusal(printed: str) -> str:
@@ -27,6 +29,8 @@ def ways_on(message: str, renames: dict[str, str]) -> Iterator[list[str]]:
     the user undoes the renaming, and does not make the column null.
     """
     missed = missed_names(message, renames)
+    for term in TERM.findall(message):
+        yield ["--select", term]
     for match in ADVICE.finditer(message):
         words = [word for word in shlex.split(match[match.lastindex or 0]) if word != "and"]
         if words[0] == "sluice":
@@ -41,6 +45,12 @@ def ways_on(message: str, renames: dict[str, str]) -> Iterator[list[str]]:
                     yield [*words[:at], known, *words[at + 1 :]]
         elif not missed:
             yield words
+
+
+def with_term(job: list[str], term: str) -> list[str]:
+    """Returns a job in whose --select a term such as "new as old" takes the place of the old name."""
+    at, old = job.index("--select") + 1, term.split()[-1]
+    return [*job[:at], ",".join(term if name == old else name for name in job[at].split(",")), *job[at + 1 :]]
 
 
 def missed_names(message: str, renames: dict[str, str]) -> dict[str, str]:

@@ -27,13 +27,33 @@ class Draw:
             feed.days.append([self.steady_file() for _ in range(r.choice([1, 1, 1, 2]))])
         if output is Query and r.random() < 0.5:
             feed.listed = list(self.files[0].columns)
+        # The drifts that matter most for the job.
+        self.extra: list[Callable[[], None]] = []
+        self.choose_job(output)
+        feed.computes = output is Query and self.mixed_units in self.extra
         of_values = [self.fractions, self.zeros, self.long_numbers, self.offsets, self.empty]
         of_values += [self.units, self.units] if feed.ending == "parquet" else [self.open_dates]
         # Values come first, because they find their columns by name.
         drifts = [*of_values, self.added, self.dropped, self.renamed, self.letter_case]
-        for i in sorted(r.sample(range(len(drifts)), r.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3]))):
-            feed.drifts.append(drifts[i].__name__)
-            drifts[i]()
+        chosen = [drifts[i] for i in r.sample(range(len(drifts)), r.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3]))]
+        for drift in dict.fromkeys([self.mixed_units, *drifts]):
+            if drift in chosen + self.extra:
+                feed.drifts.append(drift.__name__)
+                drift()
+        if feed.computes and set(feed.drifts) <= {"mixed_units", "units"} and not feed.closes_days:
+            feed.new = r.random() < 0.5  # without a read list, only the output knows the earlier units
+
+    def choose_job(self, output: type[Directory]) -> None:
+        r, feed = self.random, self.feed
+        feed.new = output.adds_files and (feed.new or output is Query)
+        feed.closes_days = feed.new and r.random() < 0.4
+        feed.marked = output.adds_files and not feed.filtered and r.random() < 0.3
+        if output is not Query and output.adds_files and r.random() < 0.3:
+            feed.listed = list(self.files[0].columns)
+        if feed.named() and r.random() < 0.3:
+            self.extra.append(self.renamed)
+        if self.has_durations and r.random() < 0.5:
+            self.extra.append(self.mixed_units)
 
     def steady_file(self) -> File:
         r, first = self.random, 10 * len(self.files) + 1
@@ -109,6 +129,14 @@ class Draw:
             else:
                 self.fill(file, "seen", pa.timestamp(unit, "UTC"), partial(self.instant, 0, fraction))
 
+    def mixed_units(self) -> None:
+        """Each file has two durations, whose units differ from each other and from day to day."""
+        for file in self.files:
+            for name in "took", "allowed":
+                self.fill(file, name, pa.duration(self.random.choice(["s", "ms", "us", "ns"])), partial(self.seconds, 0))
+        if self.feed.listed:
+            self.feed.listed.append("allowed")
+
     def open_dates(self) -> None:
         """Only the earlier days show that the day comes first."""
         for file in self.later_files():
@@ -119,7 +147,7 @@ class Draw:
             self.fill(file, "coupon", pa.string(), lambda: self.random.choice(["spring", "friend"]))
 
     def dropped(self) -> None:
-        name = self.random.choice(["status", "email", "amount", "seen"])
+        name = self.random.choice(["status"] * (not self.feed.marked) + ["email", "amount", "seen"])
         for file in self.later_files() if name in self.feed.named() else self.some_files():
             del file.columns[name]
 
@@ -134,8 +162,8 @@ class Draw:
     def letter_case(self) -> None:
         name = self.random.choice(["status", "email", "amount"])
         for file in self.some_files():
-            # The user has taken the name in --where from the first file.
-            if file is not self.files[0] or not (name == "status" and self.feed.filtered):
+            # The user has taken the names in the options from the first file.
+            if file is not self.files[0] or name not in self.feed.named():
                 self.rename(file, name, self.random.choice([name.title(), name.upper()]))
 
     def rename(self, file: File, old: str, new: str) -> None:

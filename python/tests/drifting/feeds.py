@@ -15,6 +15,10 @@ import pyarrow.parquet as pq
 DATE_FORMATS = ("d/M/yyyy", "dd/MM/yyyy", "%d/%m/%Y")
 
 
+def date_of(day: int) -> str:
+    return f"2026-03-{day:02}"
+
+
 @dataclass(frozen=True)
 class Column:
     """The values of one file. The type says what they are in Parquet and JSON, and the texts how CSV spells them."""
@@ -58,7 +62,7 @@ class File:
     renamed: dict[str, str] = field(default_factory=dict)
 
     def write(self, directory: Path, ending: str) -> Path:
-        directory.mkdir(exist_ok=True)
+        directory.mkdir(parents=True, exist_ok=True)
         path = directory / f"orders-{self.ids[0]:03}.{ending}"
         columns = {"id": column(pa.int64(), *map(str, self.ids)), **self.columns}
         rows = range(len(self.ids))
@@ -79,15 +83,28 @@ class Feed:
     days: list[list[File]]
     # The jobs keep only the rows whose status is "paid".
     filtered: bool = False
-    # The columns that a query lists after id; without any it selects *.
+    # The jobs are upserts, in which a row whose status is "open" is a delete.
+    marked: bool = False
+    # The columns that the query or --select lists after id; without any the jobs keep all.
     listed: list[str] = field(default_factory=list)
     # An append uses --new, and not --mode append.
     new: bool = True
+    # Each day has a directory, and the jobs exclude the next day, whose first file is there already.
+    closes_days: bool = False
+    # A query compares and adds the durations took and allowed.
+    computes: bool = False
     drifts: list[str] = field(default_factory=list)
 
     def named(self) -> list[str]:
-        """Returns the columns that the condition or the SQL names."""
-        return self.listed + ["status"] * self.filtered
+        """Returns the columns that the options or the SQL name."""
+        return self.listed + ["status"] * (self.filtered or self.marked)
+
+    def keeps(self, status: str | None) -> bool:
+        return status == "paid" if self.filtered else not (self.marked and status == "open")
+
+    def conditions(self, day: int, status: str = "status") -> list[str]:
+        """Returns what the job of a day demands of its rows."""
+        return [f"{status} = 'paid'"] * self.filtered + [f"dt < '{date_of(day + 1)}'"] * self.closes_days
 
     def renames(self, file: File) -> dict[str, str]:
         """Returns the new names that the user has to undo. Any other one simply is a new column."""

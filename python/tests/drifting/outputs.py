@@ -18,7 +18,6 @@ from .feeds import Feed, File
 Rows = list[dict[str, Any]]
 Readers = dict[str, Callable[[], Rows]]
 
-PAID = "status = 'paid'"
 NEW = ["--new", "--settle", "0"]
 
 # Otherwise Polars warns that it lacks a faster plugin.
@@ -39,18 +38,25 @@ class Directory:
     waits_for_types = True
     # Tables have no type for them.
     stores_durations = True
+    # Whether the days add their files to one dataset, as --new and upserts do.
+    adds_files = True
 
     def __init__(self, work: Path, feed: Feed) -> None:
         self.work = work
         self.feed = feed
 
     def job(self, day: int, paths: list[str]) -> list[str]:
-        return ["repartition", *self.load(day, paths), *["--where", PAID] * self.feed.filtered]
+        where = " and ".join(self.feed.conditions(day))
+        select = ["--select", ",".join(["id", *self.feed.listed])] * bool(self.feed.listed)
+        return ["repartition", *self.load(day, paths), *["--where", where] * bool(where), *select]
 
     def load(self, day: int, paths: list[str]) -> list[str]:
-        if self.feed.new:
-            return ["landing", *self.target(), *NEW]
-        return [*paths, *self.target(), "--mode", "append", "--key", f"day-{day}"]
+        return [*(["landing"] if self.feed.new else paths), *self.target(), *self.mode(day)]
+
+    def mode(self, day: int) -> list[str]:
+        if self.feed.marked:
+            return [*NEW * self.feed.new, "--mode", "upsert", "--unique-by", "id", "--delete-where", "status = 'open'"]
+        return NEW if self.feed.new else ["--mode", "append", "--key", f"day-{day}"]
 
     def target(self) -> list[str]:
         return ["--out", "mart"]
@@ -73,6 +79,7 @@ class Days(Directory):
     name = "days"
     files = "mart/day=*/*.parquet"
     waits_for_types = False
+    adds_files = False
 
     def load(self, day: int, paths: list[str]) -> list[str]:
         return [*paths, "--out", f"mart/day={day}"]
@@ -81,6 +88,7 @@ class Days(Directory):
 class PerInput(Directory):
     name = "inputs"
     waits_for_types = False
+    adds_files = False
 
     def load(self, day: int, paths: list[str]) -> list[str]:
         return [*paths, *self.target(), "--file-name", "{input}.parquet", "--mode", "overwrite"]
@@ -90,19 +98,23 @@ class Query(Directory):
     name = "query"
 
     def job(self, day: int, paths: list[str]) -> list[str]:
+        inputs = [word for path in (["landing"] if self.feed.new else paths) for word in ("--input", f"t={path}")]
+        sql = self.sql(day, ["id", *self.feed.listed] if self.feed.listed else ["*"], "status")
         # With more memory, each job would start a second DuckDB in advance.
-        return ["query", self.sql(), "--input", "t=landing", *self.target(), *NEW, "--memory-limit", "256MiB"]
+        return ["query", sql, *inputs, *self.target(), *self.mode(day), "--memory-limit", "256MiB"]
 
-    def sql(self) -> str:
-        columns = ", ".join(["id", *self.feed.listed]) if self.feed.listed else "*"
-        return f"select {columns} from t" + f" where {PAID}" * self.feed.filtered
+    def sql(self, day: int, columns: list[str], status: str) -> str:
+        computed = ["took > allowed as late", "took + allowed as total"] * self.feed.computes
+        where = " and ".join(self.feed.conditions(day, status))
+        return f"select {', '.join(columns + computed)} from t" + f" where {where}" * bool(where)
 
-    def corrected_sql(self, files: list[File]) -> str:
+    def corrected_sql(self, day: int, files: list[File]) -> str:
         """Returns the query for files in which a column has been renamed."""
         now = {old: new for file in files for new, old in self.feed.renames(file).items()}
         names = self.feed.listed or dict.fromkeys(n.lower() for file in files for n in self.feed.as_meant(file).columns)
-        columns = ", ".join(f"{now[name]} as {name}" if name in now else name for name in names)
-        return f"select id, {columns} from t" + f" where {now.get('status', 'status')} = 'paid'" * self.feed.filtered
+        columns = [f"{now[name]} as {name}" if name in now else name for name in names]
+        of_path = ["dt"] * (self.feed.closes_days and not self.feed.listed)
+        return self.sql(day, ["id", *columns, *of_path], now.get("status", "status"))
 
 
 # DuckDB reads tables only with extensions that it would have to download, so the format's own library takes its place.
@@ -156,8 +168,10 @@ class Whole(Directory):
     name = "one job"
     files = "whole/*.parquet"
 
-    def load(self, day: int, paths: list[str]) -> list[str]:
-        return ["all", "--out", "whole", "--mode", "overwrite", "--merge-schema"]
+    def job(self, day: int, paths: list[str]) -> list[str]:
+        where = ["--where", "status = 'paid'"] * self.feed.filtered
+        where += ["--where", "status is null or status <> 'open'"] * self.feed.marked
+        return ["repartition", "all", "--out", "whole", "--mode", "overwrite", "--merge-schema", *where]
 
 
 OUTPUTS = [Directory, Delta, Days, PerInput, Query, Iceberg]

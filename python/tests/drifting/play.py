@@ -18,7 +18,7 @@ import pyarrow as pa
 
 from . import advice
 from .draw import Draw
-from .feeds import Feed, File
+from .feeds import Feed, File, date_of
 from .outputs import Directory, Query, Rows, Whole, output_of
 
 # The exit codes of a job that is refused, that fails at a value, and that sets a file aside.
@@ -43,6 +43,7 @@ class Play:
         self.feed = feed
         self.work = work
         self.output = output(work, feed)
+        self.day = 0
         self.loaded: list[File] = []
         # What the user has typed and read, and the advice that the daily jobs have followed.
         self.script: list[str] = []
@@ -75,7 +76,10 @@ class Play:
 
     def load_day(self, day: int, files: list[File]) -> Table:
         """Returns the rows after a day. The options that a refusal asks for are given on that day only."""
-        paths = [self.deliver(file) for file in files]
+        self.day = day
+        paths = [self.deliver(day, file) for file in files]
+        if self.feed.closes_days and day < len(self.feed.days):
+            self.deliver(day + 1, self.feed.days[day][0])
         before = len(self.followed)
         self.load(self.output, self.output.job(day, paths), files)
         # A missing column stops only a file that "has a header or a schema". Without a refusal JSON has a new column.
@@ -85,9 +89,10 @@ class Play:
         self.loaded += files
         return self.read(self.output, self.loaded)
 
-    def deliver(self, file: File) -> str:
-        path = file.write(self.work / "landing", self.feed.ending)
-        name = f"landing/{path.name}"
+    def deliver(self, day: int, file: File) -> str:
+        directory = f"landing/dt={date_of(day)}" if self.feed.closes_days else "landing"
+        path = file.write(self.work / directory, self.feed.ending)
+        name = f"{directory}/{path.name}"
         if self.feed.ending == "parquet":
             self.script.append(f"# {name}: " + "; ".join(f"{n} {c.type} {c.texts}" for n, c in file.columns.items()))
         else:
@@ -125,6 +130,8 @@ class Play:
                 self.run_advised(way)
             elif way[0] == "query":
                 job = [*way, *job[len(way) :]]
+            elif way[0] == "--select" and self.feed.listed:
+                job = advice.with_term(job, way[1])
             else:
                 job = [*job, *way]
 
@@ -142,7 +149,7 @@ class Play:
         renames = {new: old for file in files for new, old in self.feed.renames(file).items()}
         ways = list(advice.ways_on(message, renames))
         if isinstance(output, Query) and advice.asks_for_other_sql(message, renames):
-            ways.append(["query", output.corrected_sql(files)])
+            ways.append(["query", output.corrected_sql(self.day, files)])
         if not ways:
             raise Fault(f"no advice{' for one job' * (output is not self.output)}", message)
         if ways[0] in tried or len(tried) == MAX_REFUSALS:
@@ -172,7 +179,8 @@ class Play:
         want = self.true_rows(files)
         if sorted(table) != sorted(want):
             raise Fault("other rows", f"{who} finds the ids {sorted(table)}, want {sorted(want)}")
-        to_durations(table, want)
+        for name in {name for row in want.values() for name in row}:
+            to_durations(table, want, name)
         for key, row in want.items():
             for name in sorted({*row, *table[key]}):
                 meaning, text = row.get(name, (None, ""))
@@ -201,7 +209,9 @@ class Play:
             columns = {name.lower(): list(zip(c.meanings(), c.texts, strict=True)) for name, c in file.columns.items()}
             for i, key in enumerate(file.ids):
                 row = {name: cells[i] for name, cells in columns.items() if name in (self.feed.listed or columns)}
-                if not self.feed.filtered or row.get("status") == ("paid", "paid"):
+                if self.feed.computes and (took := row["took"][0]) and (allowed := row["allowed"][0]):
+                    row |= {"late": (took > allowed, f"{took} > {allowed}"), "total": (took + allowed, f"{took} + {allowed}")}
+                if self.feed.keeps(row.get("status", (None, ""))[0]):
                     rows[key] = row
         return rows
 
@@ -259,21 +269,21 @@ def by_id(who: str, rows: Rows) -> Table:
         key = values.pop("id")
         if key in table:
             raise Fault("other rows", f"{who} finds the id {key} twice")
-        values.pop("day", None)  # the directory's
-        table[key] = {n: Decimal(repr(v)) if isinstance(v, int | float) else v for n, v in values.items() if v is not None}
+        for of_directory in "day", "dt":
+            values.pop(of_directory, None)
+        table[key] = {n: Decimal(repr(v)) if type(v) in (int, float) else v for n, v in values.items() if v is not None}
     return table
 
 
-def to_durations(table: Table, want: Table) -> None:
-    """Converts the numbers that stand for durations in tables, queries and DuckDB. They may have any unit, but one."""
+def to_durations(table: Table, want: Table, name: str) -> None:
+    """Converts the numbers that stand for durations in tables, queries and DuckDB. A column may have any unit, but one."""
     cells = [
-        (table[key], name, meaning)
+        (table[key], meaning)
         for key, row in want.items()
-        for name, (meaning, _) in row.items()
-        if isinstance(meaning, dt.timedelta) and isinstance(table[key].get(name), Decimal)
+        if isinstance(meaning := row.get(name, (None, ""))[0], dt.timedelta) and isinstance(table[key].get(name), Decimal)
     ]
     if cells:
-        row, name, meaning = cells[0]
+        row, meaning = cells[0]
         unit = min(DURATION_UNITS, key=lambda unit: abs(row[name] / unit - Decimal(meaning.total_seconds())))
-        for row, name, _ in cells:
+        for row, _ in cells:
             row[name] = dt.timedelta(microseconds=float(row[name] * 10**6 / unit))
