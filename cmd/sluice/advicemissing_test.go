@@ -35,7 +35,8 @@ var _ = addAdvice(
 	advice{"a renamed column of the condition, in files that arrive together", lacksStatus, func(s *scene) {
 		s.parquet("1.parquet", "SELECT 1 id, 'paid' status")
 		s.parquet("2.parquet", "SELECT 2 id, 'paid' state")
-		s.told("repartition 1.parquet 2.parquet --out mart --merge-schema" + paidOnly).again("--select")
+		const job = "repartition 1.parquet 2.parquet --out mart --merge-schema --mode upsert --unique-by id"
+		s.told(job + paidOnly).again("--select")
 		s.wantCSV("mart", "1,paid", "2,paid")
 	}},
 	advice{"a dropped column of the condition", lacksStatus, func(s *scene) {

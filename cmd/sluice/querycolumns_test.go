@@ -128,16 +128,17 @@ func TestAFileThatLacksAColumnOfTheQueryIsSetAside(t *testing.T) {
 	s.wantInMart("n", "1|5", "2|6", "3|NULL", "5|NULL")
 }
 
-func TestAQueryOnAllFilesRefusesARenamedColumn(t *testing.T) {
+func TestAQueryThatUpsertsRefusesARenamedColumn(t *testing.T) {
 	testpart.Only(t, "gate")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.write("in/1.csv", "id,amount\n1,5\n")
 	s.write("in/2.csv", "id\n2\n")
-	const flags = " as total from t' --input t=in --merge-schema"
-	s.wantSaid(s.must("query 'select sum(amount)"+flags), "total\n5\n", true)
+	const flags = " as total from t' --input t=in --merge-schema --out mart --mode upsert --unique-by id"
+	s.must("query 'select id, amount" + flags)
 	s.write("in/3.csv", "id,price\n3,7\n")
-	s.refused("query 'select sum(amount)"+flags, exitUsage, `3.csv lacks the column "amount"`)
-	s.wantSaid(s.must("query 'select sum(coalesce(amount, price))"+flags), "total\n12\n", true)
+	s.refused("query 'select id, amount"+flags, exitUsage, `3.csv lacks the column "amount"`)
+	s.must("query 'select id, coalesce(amount, price)" + flags)
+	s.wantCSV("mart", "1,5", "2,", "3,7")
 }
 
 func TestAQueryReadsDurationsInTheUnitOfItsFeed(t *testing.T) {

@@ -15,7 +15,8 @@ import (
 )
 
 // A column that a file lacks is null. But if it decides which rows stay, a source that has renamed it would lose rows
-// without a sign. So such a file stops, if a header or a schema shows that it lacks the column.
+// without a sign. So such a file stops, if a header or a schema shows that it lacks the column. Other columns that the
+// job names may be missing, unless the file has a new one that could have taken their place.
 
 // Use is the part of a job that names a column.
 type Use int
@@ -25,8 +26,18 @@ const (
 	InCondition Use = iota // the option where
 	InKey                  // the option unique_by
 	InQuery                // the SQL
-	InOrder                // the option newest_by
+	InOrder                // the option newest_by; a row without a version counts as the oldest
+	InMarks                // the option delete_where; a first load lacks these columns
+	InSelection            // the option select
+	InLayout               // the options that divide or sort the rows
 )
+
+// uses has the subject of a message about each use, and its name.
+var uses = [...]struct{ field, part string }{
+	InCondition: {"where: ", "condition"}, InKey: {"unique_by: ", "key"}, InQuery: {"", "query"},
+	InOrder: {"newest_by: ", "order"}, InMarks: {"delete_where: ", "deletes"}, InSelection: {"select: ", "selection"},
+	InLayout: {"", "layout"},
+}
 
 // Need is a column that a job names, and for which the user has not confirmed null with --type.
 type Need struct {
@@ -35,6 +46,9 @@ type Need struct {
 	// Type is the name of its type, as in the option type; "" if no option may make the column null.
 	Type string
 }
+
+// IsRequired reports whether the lack of the column also stops a file that has no new one.
+func (c Need) IsRequired() bool { return c.Use == InCondition || c.Use == InKey || c.Use == InQuery }
 
 // Header has the columns that a file has by its header or its schema, and by its directories.
 type Header []string
@@ -47,8 +61,11 @@ func (h Header) Has(column string) bool {
 // Needs are the columns without which a file stops.
 type Needs struct {
 	Columns []Need
-	// Known are the columns that are not new: those of earlier jobs, and those of the files that have all Columns.
+	// Known are the columns that are not new: those that the job names, those of earlier jobs, and those of the files
+	// that have all Columns.
 	Known Header
+	// First states that no earlier job has shown its columns.
+	First bool
 	// MergeSchema permits a file that lacks a column and brings no new one, so that it has renamed none.
 	MergeSchema bool
 	// Replaces states that stored rows go, so that only --type confirms a null.
@@ -65,8 +82,8 @@ func (n *Needs) Lacked(h Header) []Need {
 // Check returns the *model.Failure of a file that may not lack a column; nil for other files.
 func (n *Needs) Check(file string, h Header) error {
 	lacked, added := n.Lacked(h), lists.Filter(h, func(name string) bool { return !n.Known.Has(name) })
-	if len(added) == 0 { // nothing is renamed, and a row without a version counts as the oldest
-		lacked = lists.Filter(lacked, func(c Need) bool { return c.Use != InOrder })
+	if len(added) == 0 { // nothing is renamed
+		lacked = lists.Filter(lacked, Need.IsRequired)
 	}
 	if len(lacked) == 0 {
 		return nil
@@ -85,14 +102,15 @@ func (n *Needs) Check(file string, h Header) error {
 		option := func(c Need) string { return "--type " + quote.Word(coltype.Text(c.Column, c.Type)) }
 		advice = append(advice, "confirm null with "+strings.Join(lists.Of(lacked, option), " "))
 	}
+	if first.Use == InMarks && required >= 0 {
+		advice = append(advice, "load a file that has no deletes without --delete-where")
+	}
 	if mergeHelps {
 		advice = append(advice, "accept files without it with --merge-schema")
 	}
 	text := strings.Join(advice, ", or ")
-	field := [...]string{InCondition: "where: ", InKey: "unique_by: ", InQuery: "", InOrder: "newest_by: "}[first.Use]
-	part := [...]string{InCondition: "condition", InKey: "key", InQuery: "query", InOrder: "order"}[first.Use]
-	return model.Failf(model.ReasonUser, "%s%s lacks the column %q of the %s: %s", field, file, first.Column, part,
-		model.Phrase{Text: text, Values: quoted(added).In(text)})
+	return model.Failf(model.ReasonUser, "%s%s lacks the column %q of the %s: %s", uses[first.Use].field, file,
+		first.Column, uses[first.Use].part, model.Phrase{Text: text, Values: quoted(added).In(text)})
 }
 
 // quoted returns the names of columns as values: those of a file without a header are its first row.
@@ -116,6 +134,8 @@ func (n *Needs) adviseRename(c Need, added []string) string {
 		how = "add --select " + quote.Word("*, "+term)
 	case i >= 0:
 		how = "write " + quote.Word(term) + " in --select"
+	case c.Use == InMarks:
+		how = "use that name in --delete-where"
 	case c.Use != InCondition:
 		how = "add " + quote.Word(term) + " to --select"
 	default:

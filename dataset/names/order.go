@@ -94,7 +94,7 @@ func withYearsFirst(files []string) map[string]string {
 }
 
 // counter matches a number, or a date that begins with its year, together with the numbers that follow it.
-var counter = lazy.Regexp(`(?:19|20)\d\d(?:[-_./]?|/month=)[01]\d(?:(?:[-_./:T ]?|/day=|/hour=)\d+)*|\d+`)
+var counter = lazy.Regexp(`((?:19|20)\d\d(?:[-_./]?|/month=)[01]\d(?:(?:[-_./:T ]?|/day=|/hour=)\d+)*)|\d+`)
 
 // CountsUp reports whether two paths that differ only in digits prove their order: they differ in one number or
 // time, which is greater in the second. With two numbers, or with a date such as 31052024, their arrival is the better
@@ -106,6 +106,18 @@ func CountsUp(first, second string) bool {
 	}
 	differing := lists.Filter(lists.Indexes(len(a)), func(i int) bool { return a[i] != b[i] })
 	return len(differing) == 1 && !endsWithYear(a[differing[0]]) && SortKey(first) < SortKey(second)
+}
+
+// HasLaterDate reports whether the first difference of two paths that differ only in digits is a date, which is later
+// in the second.
+func HasLaterDate(first, second string) bool {
+	a, b := counter().FindAllStringSubmatch(first, -1), counter().FindAllStringSubmatch(second, -1)
+	for i := range min(len(a), len(b)) {
+		if a[i][0] != b[i][0] {
+			return a[i][1] != "" && SortKey(a[i][1]) < SortKey(b[i][1])
+		}
+	}
+	return false
 }
 
 // endsWithYear reports whether a number can be a date that does not sort by its age.

@@ -46,3 +46,15 @@ func TestWhichNamesProveTheirOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichNamesHaveALaterDate(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"dt=2026-03-01/part-9.csv", "dt=2026-03-02/part-1.csv"}: true,
+		{"dt=2026-03-02/part-1.csv", "dt=2026-03-01/part-9.csv"}: false,
+		{"shop1_2026-03-01.csv", "shop2_2026-03-02.csv"}:         false,
+	} {
+		if got := HasLaterDate(pair[0], pair[1]); got != want {
+			t.Errorf("%q: got %t, want %t", pair, got, want)
+		}
+	}
+}

@@ -200,7 +200,7 @@ func (in *inference) addRecords(s *source, tally *charset.Tally) error {
 		}
 		if !ok {
 			in.whole = true
-			return nil
+			return in.recordTruncation(s)
 		}
 		if n == in.limits.Records || s.Offset-left >= in.limits.Bytes {
 			return nil
@@ -283,6 +283,17 @@ func (in *inference) recordMistake(mistake error, s *source) (err error) {
 		in.line, err = s.LineNumber()
 	}
 	return err
+}
+
+// recordTruncation keeps a file that ends before its first row from passing for one without rows.
+func (in *inference) recordTruncation(s *source) error {
+	if s.objects == nil || in.records > 0 {
+		return nil
+	}
+	if err := s.objects.complete(); err != nil {
+		return in.recordMistake(fmt.Errorf("ends the file, and %w", err), s)
+	}
+	return nil
 }
 
 func (in *inference) value(c *textinfer.Column) error {

@@ -48,6 +48,13 @@ func (j *Job) NotNullMarks() []string {
 	return nil
 }
 
+// StopsAtRenames reports whether a file must stop if it may have renamed a column that the job names, even with the
+// option merge_schema. The job could not simply be repeated: it marks its files as read, or replaces stored rows.
+func (j *Job) StopsAtRenames() bool {
+	upserts := j.Rule == NewestWins && j.Replaces == ReplaceNothing
+	return j.HasReadList() || upserts || j.Replaces == ReplacePartitions || len(j.OwnInputs) > 0
+}
+
 // checkDeleteWhere refuses a condition that is wrong for any input.
 func checkDeleteWhere(text string) error {
 	if text == "" {

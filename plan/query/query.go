@@ -122,6 +122,8 @@ type Use struct {
 	Select string
 	// Filter is an SQL condition that all rows meet that the query needs; empty if it can need any.
 	Filter string
+	// Demands can say more than Filter. They are nil if the query reads the table in several places.
+	Demands []Demand
 	// By are the columns of the key. Rows with equal values must be in the same task. If the query is divided, and a table
 	// has no key and is not whole, then each of its rows can be in any task, but only in one. With Key.Routed, a part can
 	// be an expression instead of a name.

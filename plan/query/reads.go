@@ -17,6 +17,7 @@ type read struct {
 	// filters are the conditions on the rows, one for each place of the query that reads the table; "" if it reads all
 	// rows.
 	filters []string
+	demands []Demand // of the last such place
 	// computed are the formulas that the query may compare. As parts of a key, they are numbered after the columns.
 	computed []*formula
 }
@@ -115,7 +116,7 @@ func readsOf(plan *operator, tables []Table) []*read {
 				used: make([]bool, len(scan.scan.Names))}
 			reads = append(reads, r)
 		}
-		r.filters = append(r.filters, r.conditions(scan, filter))
+		r.filters, r.demands = append(r.filters, r.conditions(scan, filter)), r.demandsOf(scan, filter)
 		for _, c := range scan.scan.ColumnIndexes {
 			if c.Index < uint64(len(r.used)) {
 				r.used[c.Index] = true
@@ -167,9 +168,11 @@ func (t *tableReads) use(r *read, c *choice) Use {
 			u.Key.Finer = new(t.use(r, c.finer))
 		}
 	}
+	if len(r.filters) == 1 {
+		u.Demands = r.demands
+	}
 	if !slices.Contains(r.filters, "") {
-		slices.Sort(r.filters)
-		u.Filter, _ = combine("OR", slices.Compact(r.filters))
+		u.Filter, _ = combine("OR", slices.Compact(slices.Sorted(slices.Values(r.filters))))
 	}
 	if !slices.Contains(used, true) && len(used) > 0 {
 		// Decimals of 38 digits can be wider ones, whose values are checked when they are read.

@@ -22,7 +22,7 @@ type outcome struct {
 	decided *losers.Result
 }
 
-// check refuses an upsert that would lose deletes, undo newer rows or erase values.
+// check keeps an upsert from losing deletes, undoing newer rows or erasing values.
 func (o *outcome) check(ctx context.Context) error {
 	if err := o.refuseMissed(); err != nil {
 		return err
@@ -33,15 +33,24 @@ func (o *outcome) check(ctx context.Context) error {
 	if err := o.refuseOlderWinners(ctx); err != nil {
 		return err
 	}
-	if err := o.refuseLate(ctx, o.key); err != nil {
+	if err := o.refuseErasedMarks(ctx); err != nil {
 		return err
 	}
-	return o.refuseErasedMarks(ctx)
+	if o.job.LaterFileWins() {
+		return o.refuseLate(ctx, o.key)
+	}
+	return o.leaveOutDeleted(ctx)
 }
 
 // searchWith repeats the search of an upsert with some chunks of the input, in their order.
-func (o *outcome) searchWith(ctx context.Context, chunks []model.SplitChunk) (_ *losers.Result, err error) {
-	search := losers.Begin(o.Options, o.key, losers.Newest)
+func (o *outcome) searchWith(ctx context.Context, chunks []model.SplitChunk) (*losers.Result, error) {
+	return o.searchBy(ctx, losers.Newest, chunks)
+}
+
+// searchBy is searchWith for any rule.
+func (o *outcome) searchBy(ctx context.Context, rule losers.Rule,
+	chunks []model.SplitChunk) (_ *losers.Result, err error) {
+	search := losers.Begin(o.Options, o.key, rule)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err := search.AddNew(ctx, losers.Rows{Conf: o.input.Conf, Chunks: chunks}); err != nil {
 		return nil, err

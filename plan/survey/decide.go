@@ -20,7 +20,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 		Compacted: r.Compacted, Unified: r.Unified, Table: r.Output.Table, fs: r.FS, purpose: r.Purpose, footers: in,
 		ruledOut: r.ruledOut}
 	o := schemas.Options{Job: &s.Job, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
-		Shown: r.Shown, OneOfMany: r.OneOfMany, Feed: r.Feed, Result: r.Result}
+		Shown: r.Shown, OneOfMany: r.OneOfMany, Feed: r.Feed, Result: r.Result, FromJSON: isJSON(in) || r.Result.FromJSON}
 	if o.Dataset.IsLent() {
 		o.Repair = func(types ...string) string {
 			return o.Dataset.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true})

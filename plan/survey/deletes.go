@@ -75,9 +75,20 @@ func (s *Survey) checkFilteredDeletes(ctx context.Context, d *model.FeedDeletes,
 
 // unlessDeletes returns the columns that a file lacks, or only those of the key if all its rows are deletes.
 func (s *Survey) unlessDeletes(ctx context.Context, file int, lacked []schema.Node) ([]schema.Node, error) {
+	if len(lacked) == 0 {
+		return nil, nil
+	}
+	if deletes, err := s.hasOnlyDeletes(ctx, file); !deletes {
+		return lacked, err
+	}
+	return lists.Filter(lacked, func(n schema.Node) bool { return slices.Contains(s.Job.UniqueBy, n.Path()) }), nil
+}
+
+// hasOnlyDeletes reports whether all rows of a file are deletes.
+func (s *Survey) hasOnlyDeletes(ctx context.Context, file int) (bool, error) {
 	f := &s.Files()[file]
-	if len(lacked) == 0 || s.Deletes == nil || slices.Contains(s.Deletes.Unmarked, f.Path) {
-		return lacked, nil
+	if s.Deletes == nil || slices.Contains(s.Deletes.Unmarked, f.Path) {
+		return false, nil
 	}
 	marks, err := s.Schema.DeleteFilter(&s.Job)
 	rows := s.Rows()
@@ -91,7 +102,7 @@ func (s *Survey) unlessDeletes(ctx context.Context, file int, lacked []schema.No
 		})
 	}
 	if errors.Is(err, sample.ErrEnough) {
-		return lacked, nil
+		return false, nil
 	}
-	return lists.Filter(lacked, func(n schema.Node) bool { return slices.Contains(s.Job.UniqueBy, n.Path()) }), err
+	return err == nil, err
 }

@@ -63,6 +63,9 @@ func (l Lacked) notes() model.Notes {
 // stored values. It returns the columns for which the job permits that. Any job with a key needs the columns of
 // this key. stated are the values of the option type that the job itself has.
 func checkBatch(ctx context.Context, r *Request, s *Survey, stated coltype.List) (Lacked, error) {
+	if err := s.checkValues(ctx, r); err != nil { // it has the better advice for a renamed column
+		return nil, err
+	}
 	sc := s.Schema
 	if len(r.Job.UniqueBy) == 0 || sc.Dataset.Own() == nil || r.Job.Replaces != compiled.ReplaceNothing {
 		return nil, nil

@@ -1,11 +1,13 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -13,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
+	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -30,78 +33,135 @@ type LackingError struct {
 // Unwrap returns the *model.Failure.
 func (e *LackingError) Unwrap() error { return e.error }
 
-// checkNeeded refuses the files that lack a column of the condition or the key. stated are the values of the option
-// type that the job itself has. fit may be nil.
+// checkNeeded refuses the files that lack a column which the job names. stated are the values of the option type that
+// the job itself has. fit may be nil. It sets valueNeeds.
 func (r *Request) checkNeeded(ctx context.Context, own *schemas.Columns, fit *schemas.Fit, stated coltype.List) error {
 	job, d := &r.Job, r.Output.Dataset
 	if r.Purpose != schemas.ForFiles || r.OneOfMany || r.Table != nil || job.InPlace() {
 		return nil
 	}
-	// The first load of a change feed lacks the marks, and a file of deletes the values.
-	n := contract.Needs{MergeSchema: job.AddsColumns() || job.DeleteWhere != "", Known: job.MarkColumns(),
-		Replaces: job.Replaces == compiled.ReplacePartitions, Select: job.Select}
+	named, err := NamedByOptions(job)
+	if err != nil {
+		return err
+	}
+	// A file of deletes lacks the values.
+	n := contract.Needs{Columns: r.needsOfJob(named, own, fit, stated), First: d == nil, Select: job.Select,
+		MergeSchema: job.AddsColumns() || job.DeleteWhere != "", Replaces: job.Replaces == compiled.ReplacePartitions}
+	n.Known = slices.Concat(lists.Of(named, func(c contract.Need) string { return c.Column }), job.ExcludedColumns(),
+		job.GivenTypes().Columns())
 	if d != nil {
 		n.MergeSchema = n.MergeSchema || existing.OptionsOf(job, d.Description.Forms).MergeSchema || d.Contract().Open
 		n.Known = slices.Concat(n.Known, d.KnownNames(), parquet.ColumnNames(d.Schema), d.DirectoryNames())
 	}
-	var err error
-	if n.Columns, err = r.needsOfJob(own, fit, stated); err != nil {
-		return err
+	if job.DeleteWhere != "" {
+		isValue := func(c contract.Need) bool { return c.Use == contract.InSelection || c.Use == contract.InLayout }
+		r.valueNeeds = n
+		r.valueNeeds.Columns = lists.Filter(n.Columns, isValue)
+		n.Columns = slices.DeleteFunc(n.Columns, isValue)
 	}
 	lacking := Lacking(own.Input, n)
-	if lacking == nil {
+	if lacking == nil || r.readsOneTable(ctx) {
 		return nil
-	}
-	if job.From == compiled.AllFiles && len(job.Input) == 1 && existing.IsDescribed(ctx, r.FS, job.Input[0]) {
-		return nil // its files are one table, which has accepted their columns
 	}
 	return lacking
 }
 
-// needsOfJob returns the columns of the key and the condition that the files should have.
-func (r *Request) needsOfJob(own *schemas.Columns, fit *schemas.Fit,
-	stated coltype.List) (needs []contract.Need, _ error) {
-	job, d := &r.Job, r.Output.Dataset
+// readsOneTable reports whether the input is a dataset with a description, which has accepted the columns of its files.
+func (r *Request) readsOneTable(ctx context.Context) bool {
+	return r.Job.From == compiled.AllFiles && len(r.Job.Input) == 1 && existing.IsDescribed(ctx, r.FS, r.Job.Input[0])
+}
+
+// checkValues refuses the files of a change feed that fail to meet valueNeeds, unless all their rows are deletes.
+func (s *Survey) checkValues(ctx context.Context, r *Request) error {
+	lacking := Lacking(s.Schema.Input, r.valueNeeds)
+	if lacking == nil || r.readsOneTable(ctx) {
+		return nil
+	}
+	lacking.error = nil
+	for i, f := range s.Files() {
+		if lacking.Files[f.Path] == nil {
+			continue
+		}
+		switch deletes, err := s.hasOnlyDeletes(ctx, i); {
+		case err != nil:
+			return err
+		case deletes:
+			delete(lacking.Files, f.Path)
+		default:
+			lacking.error = cmp.Or(lacking.error, lacking.Files[f.Path])
+		}
+	}
+	if lacking.error == nil {
+		return nil
+	}
+	return lacking
+}
+
+// NamedByOptions returns the columns that the options of a job name, each with its strictest use and without a type.
+func NamedByOptions(job *compiled.Job) (named []contract.Need, _ error) {
+	add := func(use contract.Use, columns []string) {
+		for _, name := range columns {
+			if part, ok := model.ParseTimePart(name); ok {
+				name = part.Column
+			}
+			if !slices.ContainsFunc(named, func(c contract.Need) bool { return c.Column == name }) {
+				named = append(named, contract.Need{Column: name, Use: use})
+			}
+		}
+	}
 	compared, err := job.ComparedColumns()
-	if err != nil {
-		return nil, err
+	if !job.UniqueByAll() {
+		add(contract.InKey, job.UniqueBy)
 	}
-	key := job.UniqueBy
-	if job.UniqueByAll() {
-		key = nil
+	add(contract.InCondition, lists.Without(compared, job.MarkColumns())) // a first load lacks the marks
+	add(contract.InMarks, job.MarkColumns())
+	add(contract.InOrder, job.NewestBy)
+	if len(job.ExcludedColumns()) == 0 { // otherwise Select has what * stands for
+		add(contract.InSelection, job.Select)
 	}
-	computed := slices.Concat(own.TimeParts, model.DirectoryColumns(own.TimeParts),
-		[]string{model.RescuedColumn, job.FileNameColumn})
+	add(contract.InSelection, lists.Of(job.Renames(), func(r model.Rename) string { return r.To }))
+	for _, option := range job.ColumnOptions() {
+		add(contract.InLayout, option.Columns)
+	}
+	return named, err
+}
+
+// needsOfJob returns those of the named columns that the files should have, with their types.
+func (r *Request) needsOfJob(named []contract.Need, own *schemas.Columns, fit *schemas.Fit,
+	stated coltype.List) (needs []contract.Need) {
+	job, d := &r.Job, r.Output.Dataset
+	computed := append(model.DirectoryColumns(own.TimeParts), model.RescuedColumn, job.FileNameColumn)
 	if d != nil {
 		computed = append(computed, model.DirectoryColumns(d.Derived)...)
 	}
 	if fit != nil && fit.Table != nil {
 		computed = append(computed, model.DirectoryColumns(fit.Table.Derived)...)
 	}
-	names := slices.Concat(key, lists.Without(compared, slices.Concat(key, job.MarkColumns())))
-	versions := lists.Without(job.NewestBy, names)
-	for _, name := range lists.Without(slices.Concat(names, versions), computed) {
+	// The user has stated that the files differ, so only a column of earlier jobs can have been renamed unnoticed.
+	mayDiffer := job.AddsColumns() && !job.StopsAtRenames() && !listing.ReplacesInput(job) && !r.ReplacesFile
+	for _, need := range named {
+		name := need.Column
 		column := own.Column(name)
 		if column == nil && d != nil {
 			column = d.Column(name)
 		}
-		if column == nil { // a later step refuses the name
+		switch {
+		case slices.Contains(computed, name), mayDiffer && (d == nil || !d.Knows(name)):
 			continue
-		}
-		need := contract.Need{Column: name, Type: contract.TypeName(column)}
-		if slices.Contains(key, name) {
-			need.Use = contract.InKey
-		} else if slices.Contains(versions, name) {
-			need.Use = contract.InOrder
-		}
-		if need.Use == contract.InKey && d != nil && job.Replaces == compiled.ReplaceNothing {
-			need.Type = "" // all its rows would meet one stored row
-		} else if slices.Contains(statedColumns(job, d, stated), name) {
+		case need.Use == contract.InMarks && (column != nil || (d != nil && d.HasSeenMark(name))):
+			// It has no type, because with null each delete would be stored as a row.
+		case column == nil: // a later step refuses the name
 			continue
+		case need.Use == contract.InKey && d != nil && job.Replaces == compiled.ReplaceNothing:
+			// It has no type, because all rows with null would meet one stored row.
+		case slices.Contains(statedColumns(job, d, stated), name):
+			continue
+		default:
+			need.Type = contract.TypeName(column)
 		}
 		needs = append(needs, need)
 	}
-	return needs, nil
+	return needs
 }
 
 // Lacking returns the failures of the files that lack needed columns; nil if there are none. The columns of the files
@@ -110,7 +170,8 @@ func Lacking(in *footers.Input, n contract.Needs) *LackingError {
 	if len(n.Columns) == 0 {
 		return nil
 	}
-	headers := in.Headers()
+	// If the other files have only named columns, as those of deletes do, all values of a first load seem to be new.
+	headers, loadsFirst, firstComplete := in.Headers(), n.First, -1
 	lacking, seen := map[int]contract.Header{}, map[*string]bool{}
 	for i, own := range headers {
 		if len(own) == 0 || seen[&own[0]] || in.Files[i].Rewritten {
@@ -121,7 +182,11 @@ func Lacking(in *footers.Input, n contract.Needs) *LackingError {
 			lacking[i] = h
 			continue
 		}
+		if firstComplete < 0 {
+			firstComplete = i
+		}
 		seen[&own[0]] = len(n.Lacked(own)) == 0 // so the other files with this header have them, too
+		loadsFirst = loadsFirst && !slices.ContainsFunc(own, func(name string) bool { return !n.Known.Has(name) })
 		n.Known = append(slices.Clip(n.Known), lists.Without(h, n.Known)...)
 	}
 	e := &LackingError{Files: map[string]error{}}
@@ -129,8 +194,16 @@ func Lacking(in *footers.Input, n contract.Needs) *LackingError {
 		if lacking[i] == nil {
 			continue
 		}
-		if err := n.Check(in.Files[i].Path, lacking[i]); err != nil {
-			e.error, e.Files[in.Files[i].Path] = err, err
+		f, ofFile := &in.Files[i], n
+		if names.IsLoad(f.Path) || (loadsFirst && i < firstComplete) {
+			ofFile.Columns = lists.Filter(n.Columns, func(c contract.Need) bool { return c.Use != contract.InMarks })
+		}
+		// No output records the directories that a job does not select, so they would always seem to be new.
+		if !slices.ContainsFunc(ofFile.Lacked(lacking[i]), contract.Need.IsRequired) {
+			ofFile.Known = slices.Concat(n.Known, hive.Names(f.RelPath))
+		}
+		if err := ofFile.Check(f.Path, lacking[i]); err != nil {
+			e.error, e.Files[f.Path] = err, err
 		}
 	}
 	if e.error == nil {

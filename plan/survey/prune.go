@@ -91,7 +91,7 @@ func guessPruning(job *compiled.Job, where string, files []parquet.Found) *pruni
 		return nil
 	}
 	columns := schema.NewSchema(root)
-	mayHold := pathTest(where, columns, parquet.ColumnNames(columns))
+	mayHold := pathTest(job, where, columns, parquet.ColumnNames(columns))
 	p := &pruning{all: files, ruledOut: map[string]bool{}, refused: map[string]bool{}, sampled: sampledFiles}
 	for _, f := range files {
 		if !mayHold(f.RelPath) {

@@ -92,7 +92,7 @@ func TestWhichJobsLeaveOutFiles(t *testing.T) {
 		{"where: day = 101, select: [day as d, id]", "1 read, 33 opened: d int, id bigint"},
 		{"where: day = 101, merge_schema: true", "1 read, 71 opened..."},
 		{"where: day = 101, prefer: file", "71 read..."},
-		{"where: day = 101, type: [day=string]", "71 read..."},
+		{"where: day = 101, type: [day=string]", "1 read, 33 opened: id bigint, day string"},
 		{"where: day = 101, out: in, mode: overwrite", "71 read..."},
 		{"where: day = 101 and other = 1", `user: where: ..."other"...`},
 	}.Check(t, opens(survey.Request{}))

@@ -8,6 +8,7 @@ import (
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filter"
@@ -18,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
@@ -26,12 +28,13 @@ import (
 
 // pathTest returns a function that reports whether a condition can be true for a row of a file, if the columns with
 // some names have the values of its directories.
-func pathTest(where string, columns *schema.Schema, names []string) func(relPath string) bool {
+func pathTest(job *compiled.Job, where string, columns *schema.Schema, names []string) func(relPath string) bool {
 	if where == NoRows {
 		return func(string) bool { return false }
 	}
 	test := scope.PathTest{Columns: columns}
 	if e, err := filter.Parse(where); err == nil {
+		e.ReadTimesAs(job.DateFormat, job.TimestampFormat)
 		if e = e.Relaxed(names); e != nil {
 			if bound, err := e.Bind(columns); err == nil {
 				test.Where = bound
@@ -41,10 +44,29 @@ func pathTest(where string, columns *schema.Schema, names []string) func(relPath
 	lastDir, last := "", true
 	return func(relPath string) bool {
 		if dir := path.Dir(relPath); dir != lastDir {
-			lastDir, last = dir, test.MayHold(relPath)
+			lastDir, last = dir, test.MayHold(relPath) && !isFalse(test, relPath)
 		}
 		return last
 	}
+}
+
+// isFalse evaluates a condition as a task would, if the directories of a file have all its columns. That also decides
+// what a range of values cannot, such as whether the text 02.07.2026 is before a date.
+func isFalse(test scope.PathTest, relPath string) bool {
+	if test.Where == nil {
+		return false
+	}
+	var values []*vector.Vector
+	for _, leaf := range test.Where.Leaves() {
+		column := test.Columns.Column(leaf)
+		v, err := scope.DirectoryValues(column, []string{relPath})
+		if _, _, ok := hive.Value(relPath, column.Name()); !ok || err != nil {
+			return false
+		}
+		values = append(values, v)
+	}
+	rows, err := test.Where.Select(values, 1, 0, nil)
+	return err == nil && len(rows) == 0
 }
 
 // correct takes back the files that the condition does not rule out with the types of a survey, and reports whether
@@ -55,26 +77,25 @@ func (p *pruning) correct(s *Survey, where string) bool {
 		return false
 	}
 	in, columns, before := p.read, s.Schema.Reading(), len(p.ruledOut)
-	// The values of these columns are computed or converted, so they need not be those of the directories.
-	changed := slices.Concat(s.Job.Types.Columns(), model.DirectoryColumns(s.Schema.TimeParts),
-		model.DirectoryColumns(s.Schema.Derived))
-	compared := e.Columns()
-	names := lists.Filter(lists.Without(hive.Names(in.Files[0].RelPath), changed), func(name string) bool {
+	// The values of these columns are computed, so they need not be those of the directories.
+	computed := model.DirectoryColumns(slices.Concat(s.Schema.TimeParts, s.Schema.Derived))
+	names := lists.Filter(lists.Without(e.Columns(), computed), func(name string) bool {
 		_, hasPeriods := textvalue.IsPeriod(in.Metadata.ArrowField(name))
-		return slices.Contains(compared, name) && !hasPeriods && !in.Records.HasPeriods(name)
+		return in.InPaths(name) && !hasPeriods && !in.Records.HasPeriods(name)
 	})
-	// A file in the directory of null keeps the empty texts of its own column.
-	mayBeEmpty := lists.Filter(names, func(name string) bool {
+	// A file in the directory of null keeps the empty texts of its own column, and its deletes must not go unnoticed.
+	readsNull := lists.Filter(names, func(name string) bool {
 		leaf := parquet.LeafIndex(columns, name)
-		return leaf >= 0 && columns.Column(leaf).PhysicalType() == arrowparquet.Types.ByteArray && in.InFiles(name)
+		isText := leaf >= 0 && columns.Column(leaf).PhysicalType() == arrowparquet.Types.ByteArray
+		return (isText && in.InFiles(name)) || s.Job.DeleteWhere != ""
 	})
-	mayHold := pathTest(where, columns, names)
+	mayHold := pathTest(&s.Job, where, columns, names)
 	for _, f := range in.Files {
 		isNull := func(name string) bool {
 			_, null, _ := hive.Value(f.RelPath, name)
 			return null
 		}
-		if p.ruledOut[f.Path] && (mayHold(f.RelPath) || slices.ContainsFunc(mayBeEmpty, isNull)) {
+		if p.ruledOut[f.Path] && (mayHold(f.RelPath) || slices.ContainsFunc(readsNull, isNull)) {
 			delete(p.ruledOut, f.Path)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 
 	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -85,13 +86,8 @@ type Request struct {
 	ruledOut map[string]bool
 	// checkColumns, if set, precedes the comparison with the output, which would take a renamed column for a new one.
 	checkColumns func(*schemas.Columns, *schemas.Fit) error
-}
-
-// Overtaken describes the new files that come late, and the later files that were read before them. With is the survey
-// of all new files together with the latter.
-type Overtaken struct {
-	Late, ReadBefore map[string]bool
-	With             *Survey
+	// valueNeeds are the columns that a file of deletes may lack. They can be checked only once the deletes are known.
+	valueNeeds contract.Needs
 }
 
 // Survey has the results of the steps for a job. Its methods do not change it: those that adapt it return a copy.

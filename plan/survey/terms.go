@@ -103,6 +103,9 @@ func loosened(job *compiled.Job, in *footers.Input, columns []string) (renames m
 	return renames, differs
 }
 
+// IsJSON reports whether the job reads JSON files.
+func (s *Survey) IsJSON() bool { return isJSON(s.Schema.Input) }
+
 func isJSON(in *footers.Input) bool {
 	return in.Records != nil && in.Records.Format == model.FormatNDJSON
 }

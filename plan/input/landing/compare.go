@@ -47,8 +47,8 @@ func (r *Run) Wanted(f parquet.Found) bool {
 	if unchanged {
 		r.present.add(e.Path)
 	}
-	if unchanged && r.job.LaterFileWins() {
-		r.lastRead.add(f.Path)
+	if unchanged && r.job.KeepsFeedOrder() {
+		r.lastRead.add(f)
 	}
 	return r.job.Again || len(r.job.AsTheyAre) > 0 || !unchanged
 }

@@ -3,6 +3,7 @@ package landing
 import (
 	"cmp"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/filenames"
 )
 
 // The numbers of the files that a list names as set aside, and as duplicates.
@@ -49,7 +51,8 @@ func (r *Run) allAside() ([]readlist.Aside, int64) {
 		decided[a.Path] = true
 	}
 	for _, a := range r.List.SetAside {
-		if decided[a.Path] || r.isAlwaysListed(a.Path) {
+		isData := filenames.Of(path.Base(a.Path), false) == filenames.Data // earlier releases have tried documents
+		if decided[a.Path] || r.unread.excluded[a.Path] || !isData || r.isAlwaysListed(a.Path) {
 			continue
 		}
 		// A local file with another version was corrected, or restored.

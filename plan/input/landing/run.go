@@ -6,6 +6,7 @@
 // publishes.
 //
 //	compare.go      which files are opened; content.go computes their hashes
+//	excluded.go     the files that stay new, because the condition excludes their directories
 //	duplicates.go   the entries with the same content; moves.go finds a zone under another path
 //	classify.go     which files are read, skipped or set aside; rewritten.go refuses files that Sluice made from others
 //	grown.go        files that begin with the content of an entry; prefixes.go computes the hashes
@@ -95,6 +96,7 @@ type unread struct {
 	known    int64            // the number of files that were read before
 	settling []string         // the paths of the files that have changed too recently
 	held     int64            // the number of files that wait for those
+	excluded map[string]bool  // the paths of the files whose directories rule out the condition
 	// asideBefore has the files that the list has set aside, by path.
 	asideBefore map[string]readlist.Aside
 	// details has the values and the commands of the reasons in aside, by path.
@@ -293,6 +295,12 @@ func (u *unread) addDetails(path string, why model.Phrase) {
 		u.details = map[string]model.Phrase{}
 	}
 	u.details[path] = model.Phrase{Values: why.Values.With(u.details[path].Values), Command: why.Command}
+}
+
+// TakeAsBlank records that a file of New has neither rows nor columns. The caller removes it from there.
+func (r *Run) TakeAsBlank(f parquet.Found) {
+	i, _ := slices.BinarySearchFunc(r.New, f.Path, func(own File, path string) int { return cmp.Compare(own.Path, path) })
+	r.unread.skipped = append(r.unread.skipped, skipped{File: r.New[i], state: readlist.NoRows})
 }
 
 // WasSetAside reports whether the last job has set a file aside, and the file has not changed since.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/landing"
@@ -93,11 +94,26 @@ func (n *source) openFiles(ctx context.Context) (err error) {
 // resolved the output: to is nil unless it is a table. q is nil unless queries read the files.
 func Survey(ctx context.Context, fsys vfs.FS, job compiled.Job, in tableformat.Input, to *totable.Output,
 	q *Query) (*survey.Survey, error) {
-	n, all, err := open(ctx, fsys, job, in, to, q)
-	if err != nil {
-		return nil, err
+	for sample := []string(nil); ; {
+		n, all, err := open(ctx, fsys, job, in, to, q)
+		if err != nil {
+			return nil, err
+		}
+		certain, err := n.exclude(ctx, &all, sample)
+		if err != nil {
+			return nil, err
+		}
+		s, err := n.survey(ctx, all, to)
+		if err != nil || certain || sample != nil || s.Nothing != "" {
+			return s, err
+		}
+		sample = lists.Of(n.run.New, func(f landing.File) string { return f.Path })
 	}
-	run := n.run
+}
+
+// survey chooses among the files of a listing, and runs the steps on them.
+func (n *source) survey(ctx context.Context, all parquet.Listing, to *totable.Output) (_ *survey.Survey, err error) {
+	run, job, q := n.run, n.job, n.query
 	if err := run.Compare(ctx, all, n); err != nil {
 		return nil, err
 	}
@@ -174,6 +190,9 @@ func nothingNew(job *compiled.Job, run *landing.Run) string {
 	}
 	if run.NumHeld() > 0 {
 		parts = append(parts, fmt.Sprintf("%d held back", run.NumHeld()))
+	}
+	if run.NumExcluded() > 0 {
+		parts = append(parts, fmt.Sprintf("%d in directories that the condition excludes", run.NumExcluded()))
 	}
 	if r.NumSetAside > 0 {
 		parts = append(parts, fmt.Sprintf("%d set aside (`sluice status` says why)", r.NumSetAside))

@@ -24,6 +24,8 @@ type Query struct {
 	Request survey.Request
 	// Unfit has, by path, the failures of files that only the bound queries show. These files are set aside.
 	Unfit map[string]error
+	// Needed binds the queries to some of the files, and returns their condition; nil if they can have none.
+	Needed survey.Condition
 }
 
 // openQuery continues what the list has about the queries of earlier jobs. q is nil for a job without queries.

@@ -86,28 +86,9 @@ func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err err
 		return !kept
 	})
 	if err == nil && s != nil {
-		s.Overtaken, err = n.findOvertaken(ctx, c)
+		return n.withOvertaken(ctx, s, c)
 	}
 	return s, err
-}
-
-// findOvertaken finds the selected files that come late, and surveys the selection together with their successors.
-func (n *source) findOvertaken(ctx context.Context, c *selection) (o survey.Overtaken, err error) {
-	late, later, err := n.run.Overtaken(ctx, n)
-	if err != nil || len(later) == 0 {
-		return o, err
-	}
-	selected := lists.Of(n.run.New, func(f landing.File) parquet.Found { return f.Found })
-	l, err := listing.Place(&c.request.Job, slices.SortedFunc(slices.Values(slices.Concat(selected, later)), byPath))
-	if err != nil {
-		return o, err
-	}
-	all := selection{request: c.request, placing: l.Placing}
-	with, err := all.surveyOf(ctx, l.Files)
-	if isCausedByFiles(err) { // they were read with other options, or have another format
-		return o, nil
-	}
-	return survey.Overtaken{Late: late, ReadBefore: lists.Set(listing.Paths(later)), With: with}, err
 }
 
 func byPath(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) }
@@ -120,8 +101,12 @@ func isCausedByFiles(err error) bool {
 // isOfGivenType reports whether an error is that of a type in the options which the output cannot get.
 func isOfGivenType(err error) bool { return errors.As(err, new(*widen.GivenTypeError)) }
 
-// setAside removes a file because of an error.
+// setAside removes a file because of an error. One without rows and columns counts as read instead.
 func (c *selection) setAside(f parquet.Found, err error, waits bool) {
+	if errors.Is(err, model.ErrNoRows) { // only the forms of earlier jobs show which list of JSON has the rows
+		c.run.TakeAsBlank(f)
+		return
+	}
 	if other := new(contract.OtherType); c.suspectErr == nil && !errors.As(err, &other) && !c.run.WasSetAside(f) {
 		c.suspectErr = err
 	}
@@ -193,7 +178,8 @@ func (c *selection) isCausedByOptions(ctx context.Context, errOfAll error) bool 
 	if unknown := new(footers.TypeError); errors.As(errOfAll, &unknown) && unknown.Missing {
 		return true
 	}
-	if other := new(contract.OtherType); c.optionsWorked || errors.As(errOfAll, &other) {
+	if other := new(contract.OtherType); c.optionsWorked || errors.As(errOfAll, &other) ||
+		errors.Is(errOfAll, model.ErrNoRows) {
 		return false
 	}
 	for _, f := range []parquet.Found{c.files[0], c.files[len(c.files)-1]} {

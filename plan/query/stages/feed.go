@@ -30,6 +30,8 @@ var ErrOtherList = errors.New("the read list of the table has changed")
 type feed struct {
 	newfiles.Query
 	files *survey.Survey
+	// isSample states that the queries are bound to the files only to find their conditions.
+	isSample bool
 	// guessed are the values of the option type with which the queries can be bound to the columns that have no type yet.
 	guessed coltype.List
 }
@@ -62,6 +64,11 @@ func lookAtNewFiles(ctx context.Context, c Config, job compiled.Job, out output.
 	unfit map[string]error) (f *feed, err error) {
 	f = &feed{Query: newfiles.Query{Input: job.NewInput, Stages: job.Stages, Unfit: unfit}}
 	f.Request = survey.Request{FS: c.FS, Purpose: schemas.ForQuery, QueryForms: formsOf(ctx, c, job, out)}
+	if len(firstNeeds(&job)) > 0 {
+		f.Needed = func(ctx context.Context, sample *survey.Survey, files []parquet.Found) (survey.Needed, error) {
+			return (&feed{Query: f.Query, files: sample, isSample: true}).needed(ctx, c, job, out, files)
+		}
+	}
 	ofList := survey.Request{FS: c.FS, Job: job.WithoutQueries(), Purpose: schemas.ForQuery}
 	ofList.Job.Widen = false // a table would refuse it
 	f.files, err = surveyInput(f.Input, job.QueryInput(f.Input), job.Stages,

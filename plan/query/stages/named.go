@@ -24,10 +24,14 @@ type lackingNewFiles struct{ *survey.LackingError }
 func (j *Queries) checkNamedColumns(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(j.inputs)) {
 		in, isFed := j.inputs[name], name == j.job.NewInput
-		if in.Schema.Input.Table != nil || (!isFed && !j.job.AddsColumns()) { // all files have the same columns
+		// Without the option merge_schema, all files of another input have the same columns.
+		if in.Schema.Input.Table != nil || !j.job.StopsAtRenames() || (!isFed && !j.job.AddsColumns()) {
 			continue
 		}
-		needs := j.needsOf(name)
+		needs, err := j.needsOf(name)
+		if err != nil {
+			return err
+		}
 		var earlier []string
 		if isFed {
 			stored, err := j.feed.Request.QueryForms()
@@ -41,7 +45,7 @@ func (j *Queries) checkNamedColumns(ctx context.Context) error {
 			}
 		}
 		if len(earlier) == 0 {
-			earlier = sharedColumns(in.Schema.Input)
+			earlier, needs.First = sharedColumns(in.Schema.Input), true
 		}
 		needs.Known = append(needs.Known, earlier...)
 		switch lacking := survey.Lacking(in.Schema.Input, needs); {
@@ -106,22 +110,28 @@ func (j *Queries) checkRescued() error {
 		"be lost: select it too, with --merge-schema if the output lacks it", model.RescuedColumn, texts[0])
 }
 
-// needsOf returns the columns of an input that the queries name, unless the job states their types. None of them counts
-// as new, because a query such as coalesce(status, state) expects either one.
-func (j *Queries) needsOf(input string) contract.Needs {
+// needsOf returns the columns of an input that the queries name, unless the job states their types, and those that a *
+// passes on to the options for deletes and versions. None of them counts as new, because a query such as
+// coalesce(status, state) expects either one.
+func (j *Queries) needsOf(input string) (contract.Needs, error) {
 	n := contract.Needs{MergeSchema: j.job.AddsColumns()}
-	columns := j.inputs[input].Schema.Columns
+	ofOptions, err := survey.NamedByOptions(&j.job)
 	for _, name := range j.valuesRead(input) {
-		i := contract.Index(columns, name)
-		if i < 0 || !slices.ContainsFunc(j.steps, func(s *step) bool { return s.division.Named[strings.ToLower(name)] }) {
+		need, ok := j.need(input, name)
+		i := slices.IndexFunc(ofOptions, func(c contract.Need) bool { return strings.EqualFold(c.Column, name) })
+		switch {
+		case slices.ContainsFunc(j.steps, func(s *step) bool { return s.division.Named[strings.ToLower(name)] }):
+		case i >= 0 && (ofOptions[i].Use == contract.InMarks || ofOptions[i].Use == contract.InOrder):
+			need.Use = ofOptions[i].Use
+		default:
 			continue
 		}
 		n.Known = append(n.Known, name)
-		if need, ok := j.need(input, name); ok {
+		if ok {
 			n.Columns = append(n.Columns, need)
 		}
 	}
-	return n
+	return n, err
 }
 
 // sharedColumns returns the columns that all headers of an input have, and those of its directories.

@@ -26,7 +26,7 @@ const (
 // enough to decide that.
 func (j *Queries) oneTaskByTotals(s *step) string {
 	switch {
-	case j.leavesOutFiles(): // only the full analysis finds the conditions
+	case j.leavesOutFiles() || (j.feed != nil && j.feed.isSample): // only the full analysis finds the conditions
 		return ""
 	case s.N == 1 && len(s.By) == 0:
 		return oneTask

@@ -56,6 +56,7 @@ func (j *Queries) sourcesOrRead(last *step, column int) query.Origins {
 func (j *Queries) describeResult(last *step) (r schemas.Result) {
 	r = last.typed
 	r.MayRewrite = j.mayRewrite()
+	r.FromJSON = !slices.ContainsFunc(j.Inputs(), func(in *survey.Survey) bool { return !in.IsJSON() })
 	given := j.job.GivenTypes()
 	for i, c := range last.division.Result {
 		from := j.sourcesOrRead(last, i)

@@ -23,6 +23,8 @@ type Result struct {
 	Given []string
 	// MayRewrite states that the stages of the query can write files of the output again.
 	MayRewrite bool
+	// FromJSON states that all inputs are JSON.
+	FromJSON bool
 	// Written is the encoded schema of the files that DuckDB writes, with the metadata that give their numbers units; nil
 	// if it is that of the file without rows.
 	Written []byte

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/contract"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
@@ -58,12 +59,16 @@ type Options struct {
 	OneOfMany bool
 	// Shown states that the rows are read for a person, who gets variants as JSON.
 	Shown bool
+	// FromJSON states that the rows come from JSON files, also if that is through a query.
+	FromJSON bool
 }
 
 // Contract returns the options with which the rows are fitted to Dataset, which must not be nil.
 func (o *Options) Contract() contract.Options {
 	c := existing.OptionsOf(o.Job, o.Dataset.Description.Forms)
 	c.OfQuery = o.Purpose == ForResult || o.Job.IsStaged
+	// Each object of JSON has its own fields, so the readers of such an output unite them by name in any case.
+	c.MergeSchema = c.MergeSchema || (o.FromJSON && o.Dataset.Format == model.FormatNDJSON)
 	return c
 }
 
