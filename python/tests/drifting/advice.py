@@ -61,3 +61,7 @@ def missed_names(message: str, renames: dict[str, str]) -> dict[str, str]:
 
 def asks_for_other_sql(message: str, renames: dict[str, str]) -> bool:
     return bool(missed_names(message, renames) and re.search(r"\b(SQL|query)\b", message))
+
+
+def asks_for_one_unit(message: str) -> bool:
+    return all(word in message for word in ("took", "allowed", "seconds"))

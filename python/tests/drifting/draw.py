@@ -117,7 +117,7 @@ class Draw:
     def units(self) -> None:
         """No value has nanoseconds, since a table could not store them."""
         r = self.random
-        of_durations = self.has_durations and r.random() < 0.5
+        of_durations = self.has_durations and self.mixed_units not in self.extra and r.random() < 0.5
         for file in self.files:
             unit = r.choice(["ms", "us", "ns"])
             fraction = r.choice([0, 250_000] if unit == "ms" else [0, 250_000, 123_456])

@@ -18,6 +18,7 @@ from .feeds import Feed, File
 Rows = list[dict[str, Any]]
 Readers = dict[str, Callable[[], Rows]]
 
+NANOSECONDS = {"s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
 NEW = ["--new", "--settle", "0"]
 
 # Otherwise Polars warns that it lacks a faster plugin.
@@ -96,17 +97,25 @@ class PerInput(Directory):
 
 class Query(Directory):
     name = "query"
+    # Whether the user has been told to convert the durations that meet.
+    converts = False
 
     def job(self, day: int, paths: list[str]) -> list[str]:
         inputs = [word for path in (["landing"] if self.feed.new else paths) for word in ("--input", f"t={path}")]
         sql = self.sql(day, ["id", *self.feed.listed] if self.feed.listed else ["*"], "status")
+        order = ["--newest-by", "id"] * self.feed.marked  # a result has none, and each id has one row
         # With more memory, each job would start a second DuckDB in advance.
-        return ["query", sql, *inputs, *self.target(), *self.mode(day), "--memory-limit", "256MiB"]
+        return ["query", sql, *inputs, *self.target(), *self.mode(day), *order, "--memory-limit", "256MiB"]
 
     def sql(self, day: int, columns: list[str], status: str) -> str:
-        computed = ["took > allowed as late", "took + allowed as total"] * self.feed.computes
+        took, allowed = (self.in_nanoseconds(name) if self.converts else name for name in ("took", "allowed"))
+        computed = [f"{took} > {allowed} as late", f"{took} + {allowed} as total"] * self.feed.computes
         where = " and ".join(self.feed.conditions(day, status))
         return f"select {', '.join(columns + computed)} from t" + f" where {where}" * bool(where)
+
+    def in_nanoseconds(self, name: str) -> str:
+        """Converts a duration from the unit of the first day, in which all later days have to be read."""
+        return f"{name} * {min(NANOSECONDS[file.columns[name].type.unit] for file in self.feed.days[0])}"
 
     def corrected_sql(self, day: int, files: list[File]) -> str:
         """Returns the query for files in which a column has been renamed."""

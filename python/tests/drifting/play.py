@@ -150,6 +150,9 @@ class Play:
         ways = list(advice.ways_on(message, renames))
         if isinstance(output, Query) and advice.asks_for_other_sql(message, renames):
             ways.append(["query", output.corrected_sql(self.day, files)])
+        if isinstance(output, Query) and advice.asks_for_one_unit(message):
+            output.converts = True
+            ways.insert(0, output.job(self.day, [])[:2])
         if not ways:
             raise Fault(f"no advice{' for one job' * (output is not self.output)}", message)
         if ways[0] in tried or len(tried) == MAX_REFUSALS:
@@ -168,15 +171,15 @@ class Play:
             except (Exception, pl.exceptions.PanicException) as error:
                 raise Fault("unreadable", f"{who}: {error}") from None
             table = by_id(who, found)
-            self.check(who, table, files + [file for file in waiting or [] if file.ids[0] in table])
+            there = files + [file for file in waiting or [] if file.ids[0] in table]
+            self.check(who, table, self.true_rows(there, computes=self.feed.computes and output is self.output))
             tables.append(table)
         for other in tables[1:]:
             if other != tables[0]:
                 raise Fault("readers disagree", f"{tables[0]} and {other}")
         return tables[0]
 
-    def check(self, who: str, table: Table, files: list[File]) -> None:
-        want = self.true_rows(files)
+    def check(self, who: str, table: Table, want: Table) -> None:
         if sorted(table) != sorted(want):
             raise Fault("other rows", f"{who} finds the ids {sorted(table)}, want {sorted(want)}")
         for name in {name for row in want.values() for name in row}:
@@ -202,15 +205,18 @@ class Play:
         columns = (c for day in self.feed.days for file in day for n, c in file.columns.items() if n.lower() == name)
         return name in self.made_text() and any(c.type == pa.float64() for c in columns)
 
-    def true_rows(self, files: list[File]) -> Table:
+    def true_rows(self, files: list[File], computes: bool) -> Table:
         """Returns the meaning and the text of each value that the jobs keep."""
         rows: Table = {}
         for file in map(self.feed.as_meant, files):
             columns = {name.lower(): list(zip(c.meanings(), c.texts, strict=True)) for name, c in file.columns.items()}
             for i, key in enumerate(file.ids):
                 row = {name: cells[i] for name, cells in columns.items() if name in (self.feed.listed or columns)}
-                if self.feed.computes and (took := row["took"][0]) and (allowed := row["allowed"][0]):
-                    row |= {"late": (took > allowed, f"{took} > {allowed}"), "total": (took + allowed, f"{took} + {allowed}")}
+                if computes and (took := row["took"][0]) and (allowed := row["allowed"][0]):
+                    row |= {
+                        "late": (took > allowed, f"{took} > {allowed}"),
+                        "total": (took + allowed, f"{took} + {allowed}"),
+                    }
                 if self.feed.keeps(row.get("status", (None, ""))[0]):
                     rows[key] = row
         return rows
