@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // windowBytes is how much of a column chunk is read with one call and kept in memory, unless a page is larger.
@@ -31,6 +33,7 @@ type pageSource struct {
 	end    int64 // of the chunk in the file
 	limit  int   // of a page after decompression
 	values int64 // number of level entries in all pages
+	newer  bool  // the footer lists an encoding that Sluice lacks, so such a page is not damaged
 
 	buf   []byte // window; buf[from:to] was read from the file and not returned yet
 	base  int64  // file offset of buf[0]
@@ -50,7 +53,8 @@ type pageSource struct {
 // open starts at the first page of a chunk that has values. It reuses the window of the previous chunk.
 func (s *pageSource) open(f *File, rg, leaf int) error {
 	info := &f.groups[rg].Leaves[leaf]
-	start, err := f.checkRange(&f.meta.groups[rg].chunks[leaf])
+	chunk := &f.meta.groups[rg].chunks[leaf]
+	start, err := f.checkRange(chunk)
 	if err != nil {
 		return err
 	}
@@ -58,7 +62,8 @@ func (s *pageSource) open(f *File, rg, leaf int) error {
 	if f.meta.padded {
 		end = min(end+footerPadding, f.dataEnd)
 	}
-	*s = pageSource{file: f, leaf: f.meta.schema.Column(leaf), base: start, end: end, values: info.NumValues, buf: s.buf}
+	*s = pageSource{file: f, leaf: f.meta.schema.Column(leaf), base: start, end: end, values: info.NumValues,
+		newer: chunk.newer, buf: s.buf}
 	// Some writers store a wrong uncompressed size, so a page may also be as large as its compressed size explains.
 	// Chunks that compress even better are small enough for the added constant.
 	s.limit = int(min(page.MaxBytes, max(info.Uncompressed, 64*info.Compressed)+(1<<20)))
@@ -166,6 +171,8 @@ func (s *pageSource) check(h *page.Header, n int) error {
 		return fmt.Errorf("a page of %d bytes uncompressed is above the limit of %d", h.Uncompressed, s.limit)
 	case h.Type == page.Index:
 		return nil
+	case s.newer && isNewer(h.Encoding):
+		return unsupported(h.Encoding)
 	case h.Type == page.Dictionary && s.pages > 0:
 		return errors.New("a dictionary page is not the first page of its column chunk")
 	case h.Type == page.Dictionary:
@@ -174,6 +181,17 @@ func (s *pageSource) check(h *page.Header, n int) error {
 		return fmt.Errorf("it holds %d values where %d of %d are left", h.NumValues, s.left(), s.values)
 	}
 	return nil
+}
+
+// unsupported returns the error for a valid page that Sluice cannot decode. With ReasonInput, a job could skip its file
+// as damaged.
+func unsupported(e parquet.Encoding) error {
+	name := e.String()
+	if strings.HasPrefix(name, "<") { // the library does not know it either
+		name = fmt.Sprintf("number %d", int(e))
+	}
+	return model.Failf(model.ReasonUser, "Sluice cannot read the Parquet encoding %s: write the file again without it, "+
+		"or leave the column out with --select", name)
 }
 
 // checkDictionary compares the number of entries with the smallest size that they can have in PLAIN form.

@@ -33,6 +33,7 @@ type storedChunk struct {
 	listed  encodingUse // from the list of encodings, which includes those of levels and of the dictionary page
 	counted encodingUse // from the counts of data pages by encoding
 	counts  bool        // the chunk has such counts
+	newer   bool        // the list has an encoding that is newer than those of package page
 	// codedPages and otherPages are the sums of these counts.
 	codedPages, otherPages int32
 }
@@ -175,15 +176,19 @@ func (k *storedChunk) sizeStatistics(r *thrift.Reader) {
 
 func (k *storedChunk) encodingList(r *thrift.Reader) {
 	for n := r.List(thrift.I32); n > 0 && r.Err == nil; n-- {
-		switch parquet.Encoding(r.Number()) {
+		switch e := parquet.Encoding(r.Number()); e {
 		case parquet.Encodings.PlainDict:
 			k.listed.dictionary = true
 		case parquet.Encodings.RLE, parquet.Encodings.BitPacked: // encodings of levels
 		default:
 			k.listed.others = true
+			k.newer = k.newer || isNewer(e)
 		}
 	}
 }
+
+// isNewer reports whether the format has got an encoding after those that package page decodes.
+func isNewer(e parquet.Encoding) bool { return e > parquet.Encodings.ByteStreamSplit }
 
 // encodingStats parses the numbers of pages by encoding.
 func (k *storedChunk) encodingStats(r *thrift.Reader) {
