@@ -4,7 +4,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
-	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -30,7 +29,10 @@ func newShape(c *Config, bloom []int) (s shape, err error) {
 	}
 	columns, keyValue := c.Schema, c.KeyValue
 	if s.table != nil {
-		columns, keyValue = s.table.schema, filemeta.ForTable(keyValue)
+		columns = s.table.schema
+		if keyValue, err = s.table.keyValue(keyValue); err != nil {
+			return s, err
+		}
 	}
 	if s.footers, err = newFooters(columns, keyValue); err != nil {
 		return s, err

@@ -1,18 +1,22 @@
 package sink
 
 import (
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/table/transform"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
 
-// table describes the files that a Writer adds to a table. They have the table's names and field ids, and no key-value
-// metadata but the mark of the calendar: the table defines the meaning of their columns. The manifest has the metrics
-// of each file.
+// table describes the files that a Writer adds to a table. They have the table's names and field ids, and hardly any
+// key-value metadata: the table defines the meaning of their columns. The manifest has the metrics of each file.
 type table struct {
 	schema *schema.Schema // of the footers
 	modes  []model.MetricsMode
@@ -59,6 +63,21 @@ func (t *table) check(rows *schema.Schema) error {
 		}
 	}
 	return nil
+}
+
+// keyValue returns the metadata of the files, given those of the rows. Polars takes a leaf without a type, as in
+// Delta's array<void>, for INT32 unless an Arrow schema states otherwise, and then refuses the table.
+func (t *table) keyValue(ofRows metadata.KeyValueMetadata) (metadata.KeyValueMetadata, error) {
+	kv := filemeta.ForTable(ofRows)
+	isTypeless := func(leaf *schema.Column) bool { return leaf.LogicalType().Equals(schema.NullLogicalType{}) }
+	if !slices.ContainsFunc(parquet.Leaves(t.schema), isTypeless) {
+		return kv, nil
+	}
+	lane, err := arrowlane.New(t.schema)
+	if err != nil {
+		return nil, err
+	}
+	return append(kv, filemeta.OfArrow(lane.Arrow.Fields(), parquet.ColumnNames(t.schema))...), nil
 }
 
 // fileMetrics collects the metrics of an open file.
