@@ -86,6 +86,9 @@ func (a *app) reading(ctx context.Context, j job, read func(vfs.FS) error) error
 }
 
 func (a *app) read(ctx context.Context, fsys vfs.FS, j job, limit int64) error {
+	if limit < math.MaxInt64 {
+		j.Limit = max(limit, 1)
+	}
 	s, err := scan.Open(ctx, fsys, j.JobSpec, j.Threads)
 	if err != nil {
 		return err

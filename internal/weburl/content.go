@@ -1,6 +1,7 @@
 package weburl
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 )
@@ -19,6 +20,21 @@ var contents = map[string]Content{} // by name; mu guards it
 func SetContent(name string, c Content) {
 	mu.Lock()
 	defer mu.Unlock()
+	contents[name] = c
+}
+
+// SetNext records the address of the next page that the text of a file has, unless its server has named one.
+func SetNext(name, address string) {
+	mu.Lock()
+	defer mu.Unlock()
+	base, err := url.Parse(urls[name])
+	if err == nil {
+		if absolute, err := base.Parse(address); err == nil {
+			address = absolute.String()
+		}
+	}
+	c := contents[name]
+	c.Next = cmp.Or(c.Next, address)
 	contents[name] = c
 }
 

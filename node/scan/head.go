@@ -24,6 +24,7 @@ var headFiles = []int{1, 16, 256, 0}
 
 // ReadHead reads the first rows of a data set, from as few files as it can. memoryBytes is Scan.MemoryBytes.
 func ReadHead(ctx context.Context, fsys vfs.FS, spec model.JobSpec, rows, memoryBytes int64) (h *Head, err error) {
+	spec.Limit = max(rows, 1)
 	for _, files := range headFiles {
 		h = &Head{}
 		if h.Scan, err = open(ctx, spec, 1, survey.Request{FS: fsys, FirstFiles: files, Shown: true}); err != nil {

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import http.server
+import json
 import re
 import threading
 import time
@@ -146,10 +147,27 @@ def test_a_next_page_that_is_no_input_is_refused(server, duckdb_program):
     server.headers["a.csv"] = {"Link": '<a.csv>; rel=first, <b.csv?key=hunter2>; rel="next last"'}
     server.headers["b.csv"] = {"Link": '<a.csv?next=1>; rel="prev"'}
     first, second = (f"{server.url}/whole/{name}?key=hunter2" for name in server.headers)
-    for line in ["convert {} c.csv", "repartition {} --out o --dry-run", "head {}", "query 'from t' --input t={}"]:
+    for line in ["convert {} c.csv", "repartition {} --out o --dry-run", "query 'from t' --input t={}"]:
         said = run(line.format(first), code=2)
         assert re.search("sluice: .* only one page", said), line
         assert "hunter2" not in said
     with pytest.raises(sluice.InvalidJobError, match="only one page"):
         sluice.read(first)
     assert "only one page" not in run(f"repartition {first} {second} --out both")
+    assert "row" in run(f"head {first}")
+
+
+@pytest.mark.parametrize("more", [{"next": "2?key=hunter2"}, {"has_more": True}, {"paging": {"next": "hunter2"}}])
+def test_json_that_names_a_next_page_is_refused_unless_few_rows_are_wanted(server, duckdb_program, more):
+    Path("1").write_text(json.dumps({"results": [{"id": 1}, {"id": 2}], **more}))
+    Path("2").write_text(json.dumps({"results": [{"id": 3}], "next": None}))
+    first, last = (f"{server.url}/whole/{name}?key=hunter2" for name in "12")
+    for line in ["convert {} c.csv", "repartition {} --out o", "query 'from t' --input t={}", "read {}"]:
+        said = run(line.format(first), code=2)
+        assert "only one page" in said, line
+        assert "hunter2" not in said
+    assert {"id", "1", "2"} <= set(run(f"head {first}").split())
+    assert pa.table(sluice.read(first, limit=1)).to_pylist() == [{"id": 1}]
+    for inputs, ids in [(f"{first} --limit 1", [1]), (last, [3]), (f"{first} {last}", [1, 2, 3]), ("1", [1, 2])]:
+        run(f"repartition {inputs} --single-file --out c.parquet --mode overwrite")
+        assert pq.read_table("c.parquet")["id"].to_pylist() == ids

@@ -13,7 +13,6 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/storage/filenames"
@@ -90,7 +89,7 @@ func find(ctx context.Context, fsys vfs.FS, job *compiled.Job,
 		notes = slices.Concat(noteEmpty(all.Empty), model.CodeFileLeftOut.Notes(leftOut), excluded.notes(), notes)
 	}()
 	if found, notes, err = choose(ctx, fsys, list); err == nil {
-		err = refusePages(job.Input)
+		err = refusePages(fsys, job, found)
 	}
 	return found, inputOf, notes, err
 }
@@ -142,16 +141,6 @@ func LacksRows(ctx context.Context, fsys vfs.FS, job *compiled.Job, failure erro
 		named, _ := formats.Of(f.Path)
 		return named != model.FormatNDJSON
 	})
-}
-
-// refusePages refuses an input that is only a part of what its server has.
-func refusePages(inputs []string) error {
-	continued := weburl.Continued(inputs)
-	if len(continued) == 0 {
-		return nil
-	}
-	return model.Failf(model.ReasonUser, `%s is only one page: its server names another one (Link: rel="next"). Give `+
-		`the URL of each page, or of a complete export; to read only this page, download it first`, continued[0])
 }
 
 // noteEmpty returns a note about the files of 0 bytes, which an interrupted writer leaves.
