@@ -1,7 +1,6 @@
 package model
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -37,19 +36,8 @@ func (p FileName) stated() (ending string, format Format, compression string) {
 	return ending, Endings[ending], compression
 }
 
-// normalizeDataNames sets the options that {value} and {input} imply. The ending selects the format only for these
-// patterns, because released versions write Parquet to data.csv.parquet.
+// normalizeDataNames sets the options that {value} and {input} imply.
 func (s *JobSpec) normalizeDataNames() {
-	if !s.FileName.FromData() {
-		return
-	}
-	ending, format, compression := s.FileName.stated()
-	if slices.Contains(Formats, format) {
-		s.Format, s.Compression = cmp.Or(s.Format, format), cmp.Or(s.Compression, compression)
-	}
-	if s.Format == FormatCSV && hasTabs(ending) {
-		s.CSVOutDelimiter = cmp.Or(s.CSVOutDelimiter, "\t")
-	}
 	if s.FileName.HasValue() && len(s.PartitionBy) > 0 {
 		s.WritePartitionColumns = true
 	}

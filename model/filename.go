@@ -10,10 +10,11 @@ import (
 	"unicode/utf8"
 )
 
-// FileName is a pattern for the names of output files, without the extension. {task} is the number of the partition if
+// FileName is a pattern for the names of output files. {task} is the number of the partition if
 // partitions are numbered, else the number of the task that wrote the file. {file} is the number of the file among
 // those of the task in a directory, and {uuid} the UUID of the job. {value} is the value of the partition column, which
-// then makes no directories, and {input} the name of the input file. Empty means DefaultFileName.
+// then makes no directories, and {input} the name of the input file. A known ending selects the format.
+// Empty means DefaultFileName.
 type FileName string
 
 // DefaultFileName is the pattern that Spark uses.

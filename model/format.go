@@ -21,10 +21,11 @@ const (
 	FormatAvro    Format = "avro" // only for input
 	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
 	FormatJSONArray Format = "json-array"
-	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with
-	// tabs, and by FormatNDJSON.
-	FormatTSV  Format = "tsv"
-	FormatJSON Format = "json"
+	// FormatTSV, FormatJSON and FormatJSONL mean the same as the endings .tsv, .json and .jsonl. Normalize replaces the
+	// first by FormatCSV with tabs, and the others by FormatNDJSON.
+	FormatTSV   Format = "tsv"
+	FormatJSON  Format = "json"
+	FormatJSONL Format = "jsonl"
 )
 
 // Formats are the formats that jobs write, and InputFormats those that they read, in the order of messages.
@@ -43,20 +44,30 @@ var Endings = map[string]Format{
 	".avro":    FormatAvro,
 }
 
-// normalizeFormat replaces the second name of the output's format.
+// normalizeFormat replaces the second name of the output's format, and follows the ending of FileName.
 func (s *JobSpec) normalizeFormat() {
 	switch s.Format {
-	case FormatJSON:
+	case FormatJSON, FormatJSONL:
 		s.Format = FormatNDJSON
 	case FormatTSV:
 		s.Format, s.CSVOutDelimiter = FormatCSV, cmp.Or(s.CSVOutDelimiter, "\t")
 	}
+	ending, named, compression := s.FileName.stated()
+	if !slices.Contains(Formats, named) || s.NamesOutTable() || s.Mode == ModeCompact { // these have Parquet files
+		return
+	}
+	if s.Format = cmp.Or(s.Format, named); s.Format == named && (named == FormatCSV || named == FormatNDJSON) {
+		s.Compression = cmp.Or(s.Compression, compression)
+	}
+	if s.Format == FormatCSV && hasTabs(ending) {
+		s.CSVOutDelimiter = cmp.Or(s.CSVOutDelimiter, "\t")
+	}
 }
 
-// normalizeInputFormat does the same for the input. The format of a directory must be known by then.
+// normalizeInputFormat replaces the second name of the input's format. The format of a directory must be known by then.
 func (s *JobSpec) normalizeInputFormat() {
 	switch s.InputFormat {
-	case FormatJSON:
+	case FormatJSON, FormatJSONL:
 		s.InputFormat = FormatNDJSON
 	case FormatTSV:
 		ending, named, _ := FileName(s.Out).stated()

@@ -323,9 +323,9 @@ func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.option(c, sectionText, "csv_out_delimiter",
 		"separate the fields of CSV output with `CHAR` (default: as in the dataset, or --csv-delimiter, or a comma)")
 	j.option(c, sectionFiles, "format",
-		"`FORMAT` of the output: parquet (default), csv, tsv, ndjson (or json), arrow, delta (creates a Delta table) or json-array (only for a single file)",
+		"`FORMAT` of the output: parquet (default), csv, tsv, ndjson (or json, jsonl), arrow, delta (creates a Delta table) or json-array (only for a single file)",
 		slices.Concat(valuesOf(model.Formats...),
-			valuesOf(model.FormatTSV, model.FormatJSON, model.FormatJSONArray, model.FormatDelta))...)
+			valuesOf(model.FormatTSV, model.FormatJSON, model.FormatJSONL, model.FormatJSONArray, model.FormatDelta))...)
 }
 
 // bindInputFormats defines the flags about the formats of input files.
@@ -368,8 +368,8 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionInput, "exclude",
 		"skip input files and directories that match `PATTERN`, such as '*.txt' or archive; repeatable")
 	j.option(c, sectionInput, "input_format",
-		"`FORMAT` of the input: parquet, csv, tsv, ndjson (or json), arrow or avro (default: detected)",
-		append(valuesOf(model.InputFormats...), valuesOf(model.FormatTSV, model.FormatJSON)...)...)
+		"`FORMAT` of the input: parquet, csv, tsv, ndjson (or json, jsonl), arrow or avro (default: detected)",
+		append(valuesOf(model.InputFormats...), valuesOf(model.FormatTSV, model.FormatJSON, model.FormatJSONL)...)...)
 	j.option(c, sectionInput, "schema",
 		"take the schema of CSV, JSON or Arrow input from `FILE` (.yaml, .sql or .parquet) instead of inferring it. In a query, NAME=FILE applies to one input, and is repeatable")
 	c.Flags().Lookup("schema").Value = schemaFlag{c.Flags().Lookup("schema").Value}

@@ -37,17 +37,17 @@ func endingOf(c *model.JobConf) string {
 	return fileSuffix[c.Codec] + ".parquet"
 }
 
-// endingAfter returns what follows a pattern in the names of files. A partial pattern can contain the extension, so
-// that data.parquet is a possible name.
+// endingAfter returns what follows a pattern in the names of files. A pattern can contain the extension, so that
+// data.parquet is a possible name. Only a partial one can do so for Parquet: the others keep the codec in the name.
 func endingAfter(p model.FileName, ending string) string {
 	own := filepath.Ext(string(p))
 	stated := model.Endings[strings.ToLower(own)]
 	switch {
-	case !p.IsPartial() || own == "":
+	case own == "" || (!p.IsPartial() && filepath.Ext(ending) == ".parquet"):
 		return ending
 	case own == filepath.Ext(ending):
 		return ""
-	case p.FromData() && stated != "": // {value}.jsonl needs no second ending of its format
+	case stated != "": // {value}.jsonl needs no second ending of its format
 		return strings.TrimPrefix(ending, "."+string(stated))
 	case strings.HasPrefix(ending, own+"."): // data.csv becomes data.csv.gz
 		return ending[len(own):]

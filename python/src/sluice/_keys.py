@@ -108,8 +108,8 @@ class JobOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "jsonl", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json", "jsonl"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -207,7 +207,7 @@ class LayoutOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "jsonl", "json-array", "delta"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -285,8 +285,8 @@ class ConvertOptions(StoreOptions, total=False):
     verify: Literal["rows", "content"]
     bloom_filter: Names
     delta: bool
-    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "jsonl", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json", "jsonl"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -384,8 +384,8 @@ class QueryKeys(TLSOptions, total=False):
     file_name: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "json-array", "delta"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "tsv", "json", "jsonl", "json-array", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json", "jsonl"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -495,7 +495,7 @@ class DeleteOptions(TLSOptions, total=False):
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     merge_schema: bool
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json", "jsonl"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -578,7 +578,7 @@ class ReadOptions(StoreOptions, total=False):
     file_name_column: str
     hive_types: Names
     plain_files: bool
-    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro", "tsv", "json", "jsonl"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
