@@ -841,10 +841,11 @@ const (
 	FileBucketsIgnore FileBuckets = model.FileBucketsIgnore
 )
 
-// FileName is a pattern for the names of output files, without the extension. {task} is the number of the partition if
+// FileName is a pattern for the names of output files. {task} is the number of the partition if
 // partitions are numbered, else the number of the task that wrote the file. {file} is the number of the file among
 // those of the task in a directory, and {uuid} the UUID of the job. {value} is the value of the partition column, which
-// then makes no directories, and {input} the name of the input file. Empty means DefaultFileName.
+// then makes no directories, and {input} the name of the input file. A known ending selects the format.
+// Empty means DefaultFileName.
 //
 //	type FileName string
 //
@@ -909,10 +910,11 @@ const (
 	FormatAvro    Format = model.FormatAvro // only for input
 	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
 	FormatJSONArray Format = model.FormatJSONArray
-	// FormatTSV and FormatJSON mean the same as the endings .tsv and .json. Normalize replaces them by FormatCSV with
-	// tabs, and by FormatNDJSON.
-	FormatTSV  Format = model.FormatTSV
-	FormatJSON Format = model.FormatJSON
+	// FormatTSV, FormatJSON and FormatJSONL mean the same as the endings .tsv, .json and .jsonl. Normalize replaces the
+	// first by FormatCSV with tabs, and the others by FormatNDJSON.
+	FormatTSV   Format = model.FormatTSV
+	FormatJSON  Format = model.FormatJSON
+	FormatJSONL Format = model.FormatJSONL
 )
 
 // FormatDelta is the format of an output that is a Delta table. The job creates it if it is missing.
@@ -945,6 +947,8 @@ const (
 //		Marks []string
 //		// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 //		AddsColumns bool
+//		// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.
+//		NullIfEmpty []string
 //	}
 type Forms = model.Forms
 
@@ -1344,6 +1348,9 @@ type JobID = model.JobID
 //	// Normalize sets the defaults.
 //	func (s *JobSpec) Normalize()
 //
+//	// NullIfEmpty returns the columns that WithoutNullIf has found.
+//	func (s *JobSpec) NullIfEmpty() []string
+//
 //	// PlansFileSize reports whether the user has not set TargetFileSize, so that the size of a table applies.
 //	func (s *JobSpec) PlansFileSize() bool
 //
@@ -1422,6 +1429,10 @@ type JobID = model.JobID
 //	// WithoutDefaults returns the job without the values that are recorded in Defaulted. Normalize sets and records them
 //	// again, so the plan may still change them.
 //	func (s JobSpec) WithoutDefaults() JobSpec
+//
+//	// WithoutNullIf returns the job with the column in place of each nullif in PartitionBy. NullIfEmpty then returns these
+//	// columns, and Unresolved puts the terms back.
+//	func (s JobSpec) WithoutNullIf() JobSpec
 //
 //	// WithoutSchedule returns the job without the options for its repetition and its compaction.
 //	func (s JobSpec) WithoutSchedule() JobSpec

@@ -29,6 +29,8 @@ type Forms struct {
 	Marks []string `json:"marks,omitempty"`
 	// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 	AddsColumns bool `json:"adds_columns,omitempty"`
+	// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.
+	NullIfEmpty []string `json:"null_if_empty,omitempty"`
 }
 
 // Export describes CSV files with the same delimiter whose names differ only in digits.

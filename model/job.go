@@ -351,6 +351,7 @@ type JobSpec struct {
 	terms    *resolvedTerms // nil until Resolved
 	given    Mode           // set by Basic
 	isResult bool           // set by MarkAsResult
+	nullIf   []string       // set by WithoutNullIf
 }
 
 // Waits returns whether the job waits for its output, and how long; 0 means without a limit.
@@ -492,7 +493,7 @@ func (s JobSpec) WithoutDamaged(end JobStatus) (next JobSpec, ok bool) {
 // Validate returns an error for all invalid values that can be found without reading files. Each of the joined errors
 // is a *SpecError. Call Normalize first.
 func (s *JobSpec) Validate() error {
-	s = new(s.Basic())
+	s = new(s.Basic().WithoutNullIf())
 	var errs []error
 	bad := func(field, format string, a ...any) {
 		errs = append(errs, &SpecError{Field: field, Problem: fmt.Sprintf(format, a...)})

@@ -46,7 +46,11 @@ type Partitioning struct {
 	// Periods are the frequencies of the columns of PartitionBy that are periods of pandas, "" for others. The names of
 	// their directories contain the texts of pandas, such as 2024Q1, instead of numbers. Empty if there is none.
 	Periods []string `json:"periods,omitempty"`
-	Buckets int      `json:"buckets,omitempty"` // buckets of value
+	// NullIfEmpty are the columns of PartitionBy whose empty texts go to the partition of null. In other columns they get
+	// a directory such as team= if KeepsEmptyText is set, and otherwise fail the job. Iceberg always keeps them.
+	NullIfEmpty    []string `json:"null_if_empty,omitempty"`
+	KeepsEmptyText bool     `json:"keeps_empty_text,omitempty"`
+	Buckets        int      `json:"buckets,omitempty"` // buckets of value
 	// MaxValues is how many values have partitions of their own in a map task, 0 for all. The rows of
 	// further ones are in one partition for each bucket, SharedPath, until they are written.
 	MaxValues int `json:"max_values,omitempty"`
@@ -209,7 +213,10 @@ func (p Partitioning) String() string {
 // Partitioning returns the partitioner that the options describe. The bounds of ranges, and N if it was not given,
 // depend on the data and are missing.
 func (s *JobSpec) Partitioning() Partitioning {
-	p := Partitioning{PartitionBy: s.PartitionBy, KeepColumns: s.WritePartitionColumns}
+	p := Partitioning{PartitionBy: s.PartitionBy, KeepColumns: s.WritePartitionColumns, NullIfEmpty: s.nullIf}
+	if s.FileName.HasValue() { // both share one file, which has the column
+		p.NullIfEmpty = s.PartitionBy
+	}
 	if len(s.PartitionBy) > 0 {
 		p.MaxValues = s.MaxPartitionValues
 	}

@@ -19,6 +19,7 @@ var (
 	quotedWhole     = lazy.Regexp(`^` + QuotedName + `$`)
 	quotedType      = lazy.Regexp(`(?s)^(` + QuotedName + `)(=.*)$`)
 	quotedTransform = lazy.Regexp(`^(\w+\[\d+\])\((` + QuotedName + `)\)$`)
+	transformCall   = lazy.Regexp(`(?i)^(bucket|truncate)\s*\(\s*(?:(\d+)\s*,\s*(.+?)|(.+?)\s*,\s*(\d+))\s*\)$`)
 )
 
 // PlainName removes the quotes of a term that is one quoted name.
@@ -43,6 +44,9 @@ func PlainPartition(term string) (plain, literal string) {
 	if m := quotedTransform().FindStringSubmatch(term); m != nil {
 		return m[1] + "(" + UnquoteName(m[2]) + ")", m[2]
 	}
+	if plain, ok := plainTransform(term); ok {
+		return plain, ""
+	}
 	typed, _ := ParseTimePart(term)
 	part, isCall := parseCall(term)
 	if !isCall || !typed.Plain() || strings.HasPrefix(strings.ToLower(term), "dayofmonth") { // a number needs a name
@@ -53,4 +57,13 @@ func PlainPartition(term string) (plain, literal string) {
 	}
 	part.Number = false
 	return part.String(), typed.Column
+}
+
+// plainTransform returns bucket[4](id) for Spark's bucket(4, id) and Trino's bucket(id, 4), and so for truncate.
+func plainTransform(term string) (plain string, ok bool) {
+	m := transformCall().FindStringSubmatch(term)
+	if m == nil {
+		return "", false
+	}
+	return strings.ToLower(m[1]) + "[" + m[2] + m[5] + "](" + PlainName(m[3]+m[4]) + ")", true
 }

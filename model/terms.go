@@ -278,6 +278,7 @@ func (s JobSpec) Unresolved() JobSpec {
 		})
 	}
 	s.SortWithin, s.RangeBy = s.SortTerms(s.SortWithin), s.SortTerms(s.RangeBy)
-	s.terms = nil
+	s.PartitionBy = WithNullIf(s.PartitionBy, s.nullIf)
+	s.terms, s.nullIf = nil, nil
 	return s
 }

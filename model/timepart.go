@@ -85,6 +85,8 @@ func parseCall(text string) (p TimePart, ok bool) {
 	switch trunc := truncText().FindStringSubmatch(argument); {
 	case slices.Contains(TimeUnits, function):
 		p.Unit, p.Number = function, function != UnitYear
+	case slices.Contains(TimeUnits, strings.TrimSuffix(function, "s")): // as Spark names the transforms of a table
+		p.Unit = strings.TrimSuffix(function, "s")
 	case function == "dayofmonth":
 		p.Unit, p.Number = UnitDay, true
 	case function == "date", function == "to_date":
@@ -171,7 +173,8 @@ func DirectoryColumn(name string) string {
 	if p, ok := ParseTimePart(name); ok {
 		return p.Directory()
 	}
-	return name
+	column, _ := cutNullIf(name)
+	return column
 }
 
 // DirectoryColumns is DirectoryColumn for several columns.
@@ -184,7 +187,7 @@ func normalizeTimeParts(partitionBy []string) []string {
 	for i := 0; i < len(partitionBy); i++ {
 		text := partitionBy[i]
 		for end := i + 1; end < len(partitionBy) && isOpen(strings.Join(partitionBy[i:end], ",")); end++ {
-			if joined := strings.Join(partitionBy[i:end+1], ","); !isOpen(joined) && IsExtendedPart(strings.TrimSpace(joined)) {
+			if joined := strings.Join(partitionBy[i:end+1], ","); !isOpen(joined) && mayHaveComma(joined) {
 				text, i = joined, end
 				break
 			}
@@ -198,6 +201,14 @@ func normalizeTimeParts(partitionBy []string) []string {
 		}
 	}
 	return out
+}
+
+// mayHaveComma reports whether an element of PartitionBy is a call that can have several arguments.
+func mayHaveComma(text string) bool {
+	text = strings.TrimSpace(text)
+	_, isNullIf := cutNullIf(text)
+	_, isTransform := plainTransform(text)
+	return isNullIf || isTransform || IsExtendedPart(text)
 }
 
 // isOpen reports whether a text has a parenthesis that is not closed.

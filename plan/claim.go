@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -125,6 +128,7 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	if p.Job.IsStaged && len(j.Splits) == 0 && j.Conf.KeepsSchema(&j.Conf.Partitioning) {
 		j.Splits = []model.Split{{}} // an empty result leaves the same file as one that is not staged
 	}
+	p.allowEmptyText(listed.Old)
 	if err := placeEmptyFile(j, listed.Old); err != nil {
 		return err
 	}
@@ -153,6 +157,25 @@ func placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
 		j.Stages[n-1].Conf.EmptyDir = j.Conf.EmptyDir
 	}
 	return err
+}
+
+// allowEmptyText lets the tasks write a directory such as team= if no reader is lost by that: the output has such a
+// directory already, or it is a new copy of an input that has one for the column.
+func (p *Plan) allowEmptyText(old []layout.OldFile) {
+	j := &p.Tasks
+	if len(p.Job.PartitionBy) == 0 {
+		return
+	}
+	stored := lists.Of(lists.Filter(old, publish.IsData), func(f layout.OldFile) string { return f.Path })
+	keeps := len(hive.EmptyTextColumns(stored))+len(p.Schema.Dataset.EmptyTextColumns()) > 0
+	if len(stored) == 0 && !p.Schema.Dataset.HasFiles() {
+		copied := lists.Set(hive.EmptyTextColumns(p.Schema.Input.RelPaths()))
+		keeps = slices.ContainsFunc(p.Job.PartitionBy, func(column string) bool { return copied[column] })
+	}
+	j.Conf.Partitioning.KeepsEmptyText = keeps
+	if n := len(j.Stages); n > 0 {
+		j.Stages[n-1].Conf.Partitioning.KeepsEmptyText = keeps
+	}
 }
 
 // list returns the files of an output, under the claim if the job runs. Otherwise Out is "" if they are not known.

@@ -44,6 +44,7 @@ func (r *Request) surveyStaged(ctx context.Context, p *Plan, before history) err
 		return model.AsFailure(err, model.ReasonIO)
 	}
 	job := p.given.FromStaged(r.Result.RowsDir(), p.handover.AsText)
+	job.CSVCells = p.handover.CSVCells
 	out, err := output.Resolve(ctx, p.fs, job)
 	if err != nil {
 		return err

@@ -102,7 +102,7 @@ func TestTextsWithSpecialCharactersInDirectoryNames(t *testing.T) {
 			'"quoted"', '''', '\', '~', '#', 'tab' || chr(9) || 'tab', 'line' || chr(10) || 'line', 'ünïcödé', '漢字', '🦀',
 			'__HIVE_DEFAULT_PARTITION__', 'x.parquet', 'x.tmp', repeat('long', 60)] AS texts)`)
 	j := newJob(t)
-	r := j.mustRepartition(t, in, "--partition-by", "text")
+	r := j.mustRepartition(t, in, "--partition-by", "nullif(text, '')")
 	exactlySameRows(t, in, j.out, "text")
 	// Every 31st row has "", which is read as null.
 	if want := int64(33); r.EmptyText != want {
@@ -111,5 +111,5 @@ func TestTextsWithSpecialCharactersInDirectoryNames(t *testing.T) {
 	if n := len(directories(dataFiles(t, j.out, 1))); n != 30 {
 		t.Errorf("%d directories, want 30: null and the empty text have the same directory", n)
 	}
-	mustSluice(t, "verify", in, j.out)
+	mustSluice(t, "verify", in, j.out, "--where", "text <> ''")
 }

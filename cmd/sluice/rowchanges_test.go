@@ -89,7 +89,7 @@ func TestAnEmptyTextInAPartitionIsTheKeyNull(t *testing.T) {
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("batch.ndjson", `{"id":1,"ts":"2025-01-01","type":""}`+"\n")
 		const upsert = "repartition batch.ndjson --out mart --mode upsert --unique-by type,id"
-		s.wantChanges(upsert, "", [4]int64{1, 0, 0, 0})
+		s.wantChanges(upsert+` --partition-by "nullif(type, '')"`, "", [4]int64{1, 0, 0, 0})
 		s.wantChanges(upsert, "", [4]int64{0, 1, 0, 0})
 	})
 }
@@ -143,7 +143,7 @@ func TestAKeyWithAnEmptyTextIsFoundInThePartitionOfNull(t *testing.T) {
 	inBothOutputs(t, func(s *scene, _ bool) {
 		s.write("more.ndjson", `{"id":7,"ts":"2025-01-01","type":""}`+"\n")
 		s.write("keys.ndjson", `{"id":7,"type":""}`+"\n")
-		s.must("repartition more.ndjson --out mart --mode append")
+		s.must(`repartition more.ndjson --out mart --mode append --partition-by "nullif(type, '')"`)
 		s.wantChanges("delete mart --matching keys.ndjson", "", [4]int64{0, 0, 0, 1})
 	})
 }

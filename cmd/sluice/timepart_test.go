@@ -115,3 +115,13 @@ func TestAPartOfATimeReplacesTheDirectoriesOfTheInput(t *testing.T) {
 		}
 	}
 }
+
+func TestATableTakesTransformsAsSparkSpellsThem(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", "")
+	s.write("in.csv", "id,name,ts\n34,iceberg,2024-05-01T10:00:00Z\n")
+	const job = "repartition in.csv --out table:db.t --catalog sqlite:///catalog.db --mode append --partition-by "
+	s.must(job + "'bucket(4, id), truncate(3, name), days(ts)'")
+	s.must(job + "'bucket[4](id),truncate[3](name),day(ts)'")
+	s.refused(job+"'bucket(8, id), truncate(3, name), days(ts)'", exitUsage, "bucket[4](id)")
+}

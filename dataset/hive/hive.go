@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// DefaultPartition is the value in the name of the directory for rows whose partition value is null or "".
+// DefaultPartition is the value in the name of the directory for rows whose partition value is null.
 const DefaultPartition = "__HIVE_DEFAULT_PARTITION__"
 
 // MaxName is the longest directory name, in bytes, that file systems accept.
@@ -59,8 +59,8 @@ func AppendEscaped(dst, s []byte) []byte {
 
 // Dir returns the name of the directory for a partition value. It is the name that Spark uses, with two exceptions. The
 // text __HIVE_DEFAULT_PARTITION__ is written as %5F_HIVE_DEFAULT_PARTITION__, so that readers do not return null for
-// it. A '.' at the beginning of a column name is written as %2E, because readers ignore hidden directories. A value of
-// "" is null, as in Hive.
+// it. A '.' at the beginning of a column name is written as %2E, because readers ignore hidden directories. An empty
+// text gets the name column=, which Spark does not write.
 //
 // If no file system accepts the name, the error is a *model.Failure of ReasonUser.
 func Dir(column string, value []byte, null bool) (string, error) {
@@ -82,7 +82,7 @@ func Dir(column string, value []byte, null bool) (string, error) {
 	}
 	name = append(name, '=')
 	switch {
-	case null || len(value) == 0:
+	case null:
 		name = append(name, DefaultPartition...)
 	case string(value) == DefaultPartition:
 		name = append(name, "%5F"...)

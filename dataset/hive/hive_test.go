@@ -48,7 +48,7 @@ func TestDirEqualsSpark(t *testing.T) {
 		if c.Value != nil && *c.Value == DefaultPartition {
 			want = "v=%5F_HIVE_DEFAULT_PARTITION__" // Spark would read it as null
 		}
-		got, err := Dir("v", value, c.Value == nil)
+		got, err := Dir("v", value, len(value) == 0) // Spark stores an empty text as null
 		if err != nil || got != want {
 			t.Errorf("%s %q: got %q, %v; want %q", c.Type, value, got, err, want)
 		}
@@ -74,7 +74,7 @@ func TestParseDirReadsWhatDirWrote(t *testing.T) {
 			t.Fatalf("%q is not a safe name", dir)
 		}
 		c, v, null, ok := ParseDir(dir)
-		if !ok || c != string(column) || v != string(value) || null != (len(value) == 0) {
+		if !ok || c != string(column) || v != string(value) || null {
 			t.Fatalf("%q: read back as %q, %q, %v, %v", dir, c, v, null, ok)
 		}
 	})
@@ -166,7 +166,7 @@ func FuzzParseDir(f *testing.F) {
 			return
 		}
 		c, v, n, ok := ParseDir(again)
-		if !ok || c != column || v != value || n != (null || value == "") {
+		if !ok || c != column || v != value || n != null {
 			t.Fatalf("%q: %q, %q, %v became %q: %q, %q, %v", dir, column, value, null, again, c, v, n)
 		}
 	})

@@ -48,12 +48,26 @@ func OfDirectories(rows *schema.Schema, partitionBy, periods []string) (c Column
 			time = find(part.Column)
 		case i < len(periods) && periods[i] != "": // the rows have numbers, and the directories texts such as 2024Q1
 			leaf = leafOf("string")
-		default:
-			column.EmptyIsNull = isBytes(leaf)
 		}
 		c.add(column, leaf, time)
 	}
 	return c, nil
+}
+
+// WithEmptyAsNull returns the columns for an output whose partition of null also gets the empty texts of some of them.
+func (c Columns) WithEmptyAsNull(names []string) Columns {
+	c.columns = slices.Clone(c.columns)
+	for i, p := range c.columns {
+		c.columns[i].EmptyIsNull = p.Unit == "" && isBytes(c.leaves[i]) && slices.Contains(names, p.Name)
+	}
+	return c
+}
+
+// WithText returns the columns with the type text for one of them.
+func (c Columns) WithText(name string) Columns {
+	c.leaves = slices.Clone(c.leaves)
+	c.leaves[c.index(name)] = leafOf("string")
+	return c
 }
 
 // withPart returns a column whose values are a part of a time.

@@ -56,14 +56,14 @@ func TermOfDirectories(name string, emptyIsNull bool) Term {
 }
 
 // TermOfRows returns the term of package filter for a column of the rows of a job. frequency is its element of
-// model.Partitioning.Periods, or "".
-func TermOfRows(name string, column *schema.Column, frequency string) (Term, error) {
+// model.Partitioning.Periods, or "". emptyIsNull states that empty texts have no directory of their own.
+func TermOfRows(name string, column *schema.Column, frequency string, emptyIsNull bool) (Term, error) {
 	leaf, err := spark.NewLeaf(column)
 	if err != nil {
 		return Term{}, err
 	}
 	_, notEmpty := leaf.ParseString(nil, "")
-	t := TermOfDirectories(name, notEmpty == nil && isBytes(column))
+	t := TermOfDirectories(name, emptyIsNull && notEmpty == nil && isBytes(column))
 	t.literal = func(text string) (string, bool) {
 		value, err := hive.Parse(column, text)
 		if err != nil {
@@ -94,7 +94,8 @@ func localInSQL(column, zone string) string {
 }
 
 // TermOfSQL returns the term of DuckDB for a partition column. DuckDB converts a text to the type of the column.
-func TermOfSQL(by string) Term {
+// emptyIsNull states that empty texts have no directory of their own.
+func TermOfSQL(by string, emptyIsNull bool) Term {
 	t := Term{operand: quoted(by, `"`), literal: asWritten}
 	if part, ok := model.ParseTimePart(by); ok {
 		time := quoted(part.Column, `"`)
@@ -106,7 +107,10 @@ func TermOfSQL(by string) Term {
 			t.operand = part.Unit + "(" + time + ")"
 		}
 	}
-	t.isNull = []string{t.operand + " is null", "cast(" + t.operand + " as varchar) = ''"}
+	t.isNull = []string{t.operand + " is null"}
+	if emptyIsNull {
+		t.isNull = append(t.isNull, "cast("+t.operand+" as varchar) = ''")
+	}
 	return t
 }
 

@@ -43,7 +43,7 @@ func TestAConditionSelectsWholeDirectories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		condition, err := columns.Condition("replace_where", c.where)
+		condition, err := columns.WithEmptyAsNull([]string{"shop"}).Condition("replace_where", c.where)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -45,8 +45,7 @@ func (c *Columns) addField(s *table.Snapshot, p table.PartitionField) error {
 		return err
 	}
 	leaf := sc.Column(0)
-	column := layout.PartitionColumn{Name: p.Name, Source: p.Source, Transform: p.Transform,
-		EmptyIsNull: s.Format == model.TableDelta && isBytes(leaf)}
+	column := layout.PartitionColumn{Name: p.Name, Source: p.Source, Transform: p.Transform}
 	part, isComputed := model.ParseTimePart(source.TimePart)
 	switch _, isTime := timeUnits[p.Transform]; {
 	case isTime:
@@ -56,7 +55,6 @@ func (c *Columns) addField(s *table.Snapshot, p table.PartitionField) error {
 		}
 	case isComputed:
 		column = withPart(column, part)
-		column.EmptyIsNull = false
 	case p.Transform == identity && len(names) == 1:
 		column.Name = source.Name // the field keeps its name when the column gets another one
 	}
@@ -87,7 +85,7 @@ func (s *Selector) HasPartition(spec *table.Spec, partition []table.Value) (bool
 
 // valueOf converts the value of a partition field to that of a column.
 func (s *Selector) valueOf(column int, p table.PartitionField, v table.Value) value {
-	if v == nil || (len(v) == 0 && s.Columns[column].EmptyIsNull) {
+	if v == nil {
 		return value{known: true}
 	}
 	plain, err := tableschema.Plain(p.Type, v)

@@ -87,7 +87,8 @@ func PartitionOf(columns []layout.DirectoryColumn, file string) (dir, key string
 // partition is the directory of a file down to its last partition column.
 type partition struct {
 	dir    string
-	values []string // by column, without escapes; "" is null
+	values []string // by column, without escapes; "" for null
+	nulls  []bool
 }
 
 // partitionsOf returns the partitions of files, without repetitions. Files in other directories are ignored.
@@ -105,8 +106,8 @@ func partitionsOf(columns []layout.DirectoryColumn, files []string) []partition 
 		}
 		seen[p.dir] = true
 		for i, c := range columns {
-			if name, value, _, ok := hive.ParseDir(names[i]); ok && strings.EqualFold(name, c.Name) {
-				p.values = append(p.values, value)
+			if name, value, null, ok := hive.ParseDir(names[i]); ok && strings.EqualFold(name, c.Name) {
+				p.values, p.nulls = append(p.values, value), append(p.nulls, null)
 			}
 		}
 		if len(p.values) == len(columns) {
@@ -120,6 +121,9 @@ func partitionsOf(columns []layout.DirectoryColumn, files []string) []partition 
 func (p partition) key(columns []layout.DirectoryColumn) string {
 	var key []byte
 	for i, value := range p.values {
+		if value == "" && !p.nulls[i] && columns[i].Match != layout.MatchValue {
+			key = append(key, '=') // the empty text; any other text has this character escaped
+		}
 		if columns[i].Match != layout.MatchText {
 			_, value = hive.Meaning(value)
 		}

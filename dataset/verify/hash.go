@@ -54,6 +54,9 @@ func Hash(ctx context.Context, fsys vfs.FS, root string, files []parquet.Found, 
 			model.Failf(model.ReasonVerification,
 				"the columns of %s differ from those of the input: it lacks %v and has %v in addition", root, m.onlyA, m.onlyB)
 	}
+	for i, c := range m.columns {
+		m.columns[i].emptyIsNull = c.side[1].leaf < 0 && slices.Contains(conf.Partitioning.NullIfEmpty, c.name)
+	}
 	defer data.announce(fsys)()
 	g, ctx := parallel.WithContext(ctx)
 	g.SetLimit(max(threads, 1))

@@ -32,7 +32,8 @@ type source struct {
 type pair struct {
 	name string
 	side [2]source
-	dir  bool // at least one side has it in directory names, where "" is null
+	// emptyIsNull is set if a job stores the empty texts of one side as null on the other one.
+	emptyIsNull bool
 }
 
 // matching describes the columns that are compared.
@@ -84,8 +85,8 @@ func match(a, b *dataset) (*matching, error) {
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(a.InPaths, name) || slices.Contains(b.InPaths, name) {
-			pairs[0].dir = true // such columns are flat
+		if becomesDirectory(a, b, name) || becomesDirectory(b, a, name) {
+			pairs[0].emptyIsNull = true // such columns are flat
 		}
 		m.columns = append(m.columns, pairs...)
 	}
@@ -106,6 +107,13 @@ func match(a, b *dataset) (*matching, error) {
 	return m, nil
 }
 
+// becomesDirectory reports whether one side has a column as cells of CSV files, and the other one in directory names.
+// An empty cell is null there, with or without quotes.
+func becomesDirectory(cells, dirs *dataset, name string) bool {
+	inPaths := func(d *dataset) bool { return slices.Contains(d.InPaths, name) || slices.Contains(d.Untyped, name) }
+	return cells.Records != nil && cells.Records.Format == model.FormatCSV && !inPaths(cells) && inPaths(dirs)
+}
+
 func matchColumn(a, b *dataset, name string) ([]pair, error) {
 	fa, fb := a.field(name), b.field(name)
 	switch {
@@ -117,7 +125,7 @@ func matchColumn(a, b *dataset, name string) ([]pair, error) {
 		if times := a.timesInPaths(name); times != nil && b.timesInPaths(name) != nil {
 			s.column = times
 		}
-		return []pair{{name: name, side: [2]source{s, s}, dir: true}}, nil
+		return []pair{{name: name, side: [2]source{s, s}}}, nil
 	}
 	files := a
 	dirs := b
@@ -135,7 +143,7 @@ func matchColumn(a, b *dataset, name string) ([]pair, error) {
 			name, files.describe(field), dirs.Path)
 	}
 	column := files.Schema.Column(leaves[0])
-	p := pair{name: name, dir: true}
+	p := pair{name: name}
 	p.side[0] = source{leaf: leaves[0], column: column}
 	p.side[1] = source{leaf: -1, column: column, periods: files.periodsOf(name)}
 	if files == b {
@@ -208,7 +216,7 @@ func (m *matching) hasher(side int) (*contenthash.Hasher, error) {
 		return nil, err
 	}
 	for i, c := range m.columns {
-		if c.dir {
+		if c.emptyIsNull {
 			h.EmptyAsNull(i)
 		}
 	}

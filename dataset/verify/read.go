@@ -165,8 +165,9 @@ func (r *reader) addLeaf(lr unify.Reader, g group, i int, batches []batch) error
 }
 
 func (r *reader) addDir(g group, i int, batches []batch) (err error) {
-	text, null, _ := hive.Value(g.file.RelPath, r.columns[i].name)
-	null = null || text == ""
+	text, null, ok := hive.Value(g.file.RelPath, r.columns[i].name)
+	hasTexts := vector.Width(r.columns[i].side[r.side].column) == 0
+	null = null || !ok || (text == "" && !hasTexts)
 	var value []byte
 	if !null {
 		if value, err = r.columns[i].side[r.side].value(text); err != nil {

@@ -38,7 +38,7 @@ func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
 			continue // this column has no times
 		}
 		text := textColumn(name)
-		return pair{name: name, dir: true,
+		return pair{name: name,
 			side: [2]source{{leaf: -1, column: text}, {leaf: leaf, column: text, times: times}}}, true
 	}
 	return p, false

@@ -153,7 +153,7 @@ const allColumns = "id,kind,day,price,tags"
 // writeHive writes rows into directories of day, price and kind. The files do not contain these columns.
 func writeHive(t *testing.T, dir string, rows []row) {
 	t.Helper()
-	names := map[string]string{"open": "open", "close": "close", "a=b/c": "a%3Db%2Fc", "": "__HIVE_DEFAULT_PARTITION__",
+	names := map[string]string{"open": "open", "close": "close", "a=b/c": "a%3Db%2Fc", "": "",
 		null: "__HIVE_DEFAULT_PARTITION__", "é": "é"}
 	parts := map[string][]row{}
 	for _, r := range rows {

@@ -358,7 +358,7 @@ func TestAgainKeepsEmptyTextsWithNull(t *testing.T) {
 	w := newWorld(t, false)
 	w.put("landing/a.json", events(1)+strings.Replace(events(2), "t0", "", 1)+
 		strings.Replace(events(4), `"t0"`, "null", 1))
-	w.run(w.spec())
+	w.run(w.spec(func(s *model.JobSpec) { s.PartitionBy = model.WithNullIf(s.PartitionBy, []string{"type"}) }))
 	w.refuses(w.spec(again("type is null")), "an empty text")
 	w.refuses(w.spec(again("type <> 't1'")), "an empty text")
 	w.run(w.spec(again("type is null or type = ''")))

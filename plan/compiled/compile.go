@@ -76,6 +76,7 @@ func compile(spec model.JobSpec) Job {
 
 // compileWith is compile with types that are parsed already, in place of those of spec.
 func compileWith(spec model.JobSpec, types coltype.List) Job {
+	spec = spec.WithoutNullIf()
 	j := Job{given: spec, Target: Target{Replaces: replacing[spec.Mode], Once: spec.AppendsOnce()}}
 	eachOption(&j, &spec, func(own, given reflect.Value) { own.Set(given) })
 	j.Types, j.TextOptions.Types = types, nil

@@ -162,6 +162,8 @@ type Result struct {
 	IsStaged bool
 	// OfEarlierState states that they have read tables as of some earlier time.
 	OfEarlierState bool
+	// CSVCells are the columns of the result that only copy cells of CSV files.
+	CSVCells []string
 }
 
 // StagesResult reports whether the job stores the result of its queries in temporary files, from which it continues

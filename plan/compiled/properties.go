@@ -48,6 +48,9 @@ func (j *Job) HiveColumns() (map[string]string, error) { return j.Spec().HiveCol
 // AddsColumns reports whether the user permits new columns in a table.
 func (j *Job) AddsColumns() bool { return j.given.AddsColumns() }
 
+// NullIfEmpty returns the partition columns whose empty texts the user has asked to store as null.
+func (j *Job) NullIfEmpty() []string { return j.given.NullIfEmpty() }
+
 // InheritsPartitions reports whether PartitionBy comes from the output.
 func (j *Job) InheritsPartitions() bool { return j.given.InheritsPartitions() }
 

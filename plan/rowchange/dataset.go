@@ -31,8 +31,8 @@ type dataset interface {
 	columns() *existing.DataSet
 	// paths returns the paths of the files, as far as their directories are columns.
 	paths() []string
-	// emptyIsNull returns the columns in which an empty text is stored as null.
-	emptyIsNull() []string
+	// withoutEmptyText returns the partition columns that cannot have an empty text.
+	withoutEmptyText() []string
 	// find opens the files that may have a row for a condition; all if it is "". They are read as some columns, whose
 	// values have the meaning that kv states.
 	find(ctx context.Context, columns *schema.Schema, kv keyValue, where string) (stored, error)

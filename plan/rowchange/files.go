@@ -42,7 +42,9 @@ func (d *plainFiles) columns() *existing.DataSet { return d.described }
 
 func (d *plainFiles) paths() []string { return listing.RelPaths(d.listed) }
 
-func (d *plainFiles) emptyIsNull() []string { return d.described.DirectoryNames() }
+func (d *plainFiles) withoutEmptyText() []string {
+	return lists.Without(d.described.DirectoryNames(), d.described.EmptyTextColumns())
+}
 
 func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyValue,
 	where string) (s stored, err error) {

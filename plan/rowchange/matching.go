@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/footers"
@@ -50,7 +51,10 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	if err != nil {
 		return found, nil, err
 	}
-	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key, EmptyIsNull: d.emptyIsNull()}
+	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key}
+	listed.EmptyIsNull = lists.Filter(d.withoutEmptyText(), func(name string) bool { // as in a job that adds these rows
+		return slices.Contains(d.columns().NullIfEmpty(), name) || s.Schema.HasCSVCells(name)
+	})
 	search, err := losers.BeginListed(ctx, p.Options, listed)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err != nil {

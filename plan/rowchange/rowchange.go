@@ -81,15 +81,13 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	s := p.survey
 	key := losers.KeyOf(p.job.Spec(), &s.Partitioning.Rule)
 	key.Orders, key.Unordered = p.orders, p.job.IsStaged
+	key.StoresEmpty = s.Schema.Dataset.EmptyTextColumns()
 	all := lists.Without(parquet.ColumnNames(s.Schema.Columns), s.Schema.TimeParts)
 	if p.comparesTies {
 		key.Compared = all
 	}
 	if p.comparesRows(all) {
 		key.By, key.WholeRows = all, true
-		if p.job.FileName.HasValue() { // the files have the empty texts, and no directory turns them into null
-			key.EmptyIsNull = nil
-		}
 	}
 	if p.job.Replaces != compiled.ReplaceNothing {
 		key.By, key.OnlyNew = p.withComputedColumns(key.By), true

@@ -41,7 +41,7 @@ func (d *tableFiles) columns() *existing.DataSet { return d.described }
 
 func (d *tableFiles) paths() []string { return nil }
 
-func (d *tableFiles) emptyIsNull() (columns []string) {
+func (d *tableFiles) withoutEmptyText() (columns []string) {
 	if s := d.survey.Table.Snapshot; s.Format == model.TableDelta {
 		for _, p := range s.SpecOf(s.Spec).Fields {
 			_, names := table.Find(s.Fields, p.Source)

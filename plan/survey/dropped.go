@@ -39,8 +39,9 @@ func (s *Survey) selectDropped(ctx context.Context, r *Request) (d Dropped, err 
 		d.All = true
 	case *r.Reloads != "":
 		var columns scope.Columns // with the types of the rows, which the same condition selects
-		if columns, err = scope.OfDirectories(s.Schema.Columns, s.Job.PartitionBy, nil); err == nil {
-			d.Condition, err = columns.Condition("where", *r.Reloads)
+		if columns, err = s.directoryColumns(nil); err == nil {
+			// The job that has loaded the rows may have stored the empty texts of any column as null.
+			d.Condition, err = columns.WithEmptyAsNull(s.withoutEmptyText(s.Job.PartitionBy)).Condition("where", *r.Reloads)
 		}
 	}
 	return d, err
@@ -61,13 +62,29 @@ func (s *Survey) replaceWhere(where string) (_ *layout.Condition, err error) {
 	if s.Table != nil {
 		columns, err = scope.OfTable(s.Table.Snapshot)
 	} else {
-		columns, err = scope.OfDirectories(s.Schema.Columns, s.Job.PartitionBy, s.Partitioning.Rule.Periods)
+		columns, err = s.directoryColumns(s.Partitioning.Rule.Periods)
 		columns = columns.WithTypedTimes()
 	}
 	if err != nil {
 		return nil, err
 	}
-	return columns.Condition("replace_where", where)
+	return columns.WithEmptyAsNull(s.withoutEmptyText(s.Partitioning.Rule.NullIfEmpty)).Condition("replace_where", where)
+}
+
+// directoryColumns returns the partition columns of an output of plain files, with types that hold their directories.
+func (s *Survey) directoryColumns(periods []string) (scope.Columns, error) {
+	columns, err := scope.OfDirectories(s.Schema.Columns, s.Job.PartitionBy, periods)
+	for _, p := range s.Schema.Directories {
+		if p.NeedsText && err == nil {
+			columns = columns.WithText(p.Name)
+		}
+	}
+	return columns, err
+}
+
+// withoutEmptyText returns those of some partition columns for whose empty text the output has no directory.
+func (s *Survey) withoutEmptyText(columns []string) []string {
+	return lists.Without(columns, s.Schema.Dataset.EmptyTextColumns())
 }
 
 // InDropped returns the test whether a plain file of the output is in the partitions of Dropped.

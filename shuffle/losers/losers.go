@@ -98,8 +98,9 @@ type Result struct {
 type Key struct {
 	By, NewestBy []string
 	Orders       TextOrders
-	// EmptyIsNull are the columns in which an empty text equals null, as it does in the name of a partition.
-	EmptyIsNull []string
+	// EmptyIsNull are the columns in which an empty text equals null, because the job stores it as null. That does
+	// not hold for the stored rows in the columns StoresEmpty.
+	EmptyIsNull, StoresEmpty []string
 	// WholeRows states that By has all columns. They may then be nested and all null, and the first row of a key wins.
 	// Rows are compared by a digest. It is only for a search with either new or stored rows.
 	WholeRows bool

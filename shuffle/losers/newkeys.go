@@ -10,20 +10,11 @@ import (
 
 // KeyOf returns the key of the new rows of a job.
 func KeyOf(spec *model.JobSpec, p *model.Partitioning) Key {
-	return Key{By: spec.UniqueBy, NewestBy: spec.NewestBy, EmptyIsNull: emptyIsNull(p)}
-}
-
-// emptyIsNull returns the columns in which the output stores an empty text as null, because it names a partition.
-func emptyIsNull(p *model.Partitioning) (columns []string) {
-	if len(p.Fields) == 0 {
-		return p.PartitionBy
+	key := Key{By: spec.UniqueBy, NewestBy: spec.NewestBy}
+	if !spec.FileName.HasValue() { // otherwise the files have the empty texts, and no directory turns them into null
+		key.EmptyIsNull = p.NullIfEmpty
 	}
-	for _, f := range p.Fields {
-		if f.EmptyIsNull && len(f.Source) == 1 {
-			columns = append(columns, f.Source[0])
-		}
-	}
-	return columns
+	return key
 }
 
 // Keyed has an answer for each item in which every row has a key, and every delete a version. Its error is the one that

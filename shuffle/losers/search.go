@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/inspect"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -168,6 +169,9 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 	p.Rule, p.Hashing = s.rule, s.hashing
 	p.Orders = s.key.Orders
 	p.By, p.EmptyIsNull = s.key.By, s.key.EmptyIsNull
+	if p.Side == probes {
+		p.EmptyIsNull = lists.Without(p.EmptyIsNull, s.key.StoresEmpty)
+	}
 	p.WholeRows, p.Seed = s.key.WholeRows, s.seed
 	p.Summarizes = p.Side == builds && s.rule != StoredOnly && !s.key.WholeRows && !s.key.OnlyNew
 	// Listed keys do not lose, and to count the overruled rows, each needs a record.

@@ -36,6 +36,10 @@ type dirColumn struct {
 	field  *transform.Field
 	result []byte // buffer for a result
 
+	// emptyIsNull gives an empty text the partition of null. refuseEmpty, if set, returns the error for one.
+	emptyIsNull bool
+	refuseEmpty func() error
+
 	limit int               // of names that are stored
 	seen  values            // raw value → number of its directory name
 	names []string          // directory names, by number
@@ -222,14 +226,16 @@ func (d *dirColumn) number(b []byte) (uint32, error) {
 }
 
 // valueName returns the directory name of a value that is not null.
-func (d *dirColumn) valueName(b []byte) (_ string, err error) {
+func (d *dirColumn) valueName(b []byte) (name string, err error) {
 	if d.field != nil {
-		return d.field.Part(b)
+		name, err = d.field.Part(b)
+	} else if d.text, err = d.appendText(d.text[:0], b); err == nil {
+		name, err = hive.Dir(d.name, d.text, len(b) == 0 && d.emptyIsNull)
 	}
-	if d.text, err = d.appendText(d.text[:0], b); err != nil {
-		return "", err
+	if err == nil && len(b) == 0 && d.refuseEmpty != nil {
+		return "", d.refuseEmpty()
 	}
-	return hive.Dir(d.name, d.text, false)
+	return name, err
 }
 
 // nullName returns the directory name of null.

@@ -58,8 +58,8 @@ func roundRobinStart(src Source, n uint64) uint64 {
 // Assigner returns the number of each row's partition for the batches of a task. It stores every partition that has
 // occurred: ids are 0, 1, 2, ... in the order of their first row, and stay valid.
 //
-// A partition is identified by its key (number, path), never by the bytes of a value: null and "", or any two values
-// with the same directory, are one partition. One goroutine at a time uses an assigner.
+// A partition is identified by its key (number, path), never by the bytes of a value: any two values with the same
+// directory are one partition. One goroutine at a time uses an assigner.
 type Assigner struct {
 	kind    model.PartitionerKind
 	n       int
@@ -174,6 +174,9 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	}
 	if err := a.addDirColumns(&p, input); err != nil {
 		return nil, err
+	}
+	for i, d := range a.dirs {
+		d.emptyIsNull = slices.Contains(p.NullIfEmpty, p.PartitionBy[i])
 	}
 	if len(p.Dropped()) >= input.Root().NumFields() {
 		if len(p.PartitionBy) == 0 {
@@ -303,17 +306,6 @@ func (a *Assigner) Key(id uint32) model.PartitionKey { return a.keys[id] }
 
 // Keys returns the keys of all partitions so far, by their ids. Later batches do not change the result.
 func (a *Assigner) Keys() []model.PartitionKey { return slices.Clip(a.keys) }
-
-// EmptyText is the number of values "" in partition columns. Readers get null for them.
-func (a *Assigner) EmptyText() int64 {
-	total := int64(0)
-	for _, d := range a.dirs {
-		if d.field == nil || d.field.EmptyIsNull {
-			total += d.empty
-		}
-	}
-	return total
-}
 
 // Assign sets ids[i] to the partition of row i. vecs are the indexed vectors of the batch for the leaves of Leaves, in
 // that order, each with the same number of rows. The error is a *model.Failure: a value that no directory name can

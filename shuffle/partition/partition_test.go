@@ -188,7 +188,8 @@ func TestDirectoryIsThatOfTheFile(t *testing.T) {
 
 func TestNullAndEmptyAreOnePartition(t *testing.T) {
 	sc := testSchema(t)
-	a, err := New(model.Partitioning{Kind: model.PartitionValue, PartitionBy: []string{"type"}, Buckets: 1024}, sc)
+	a, err := New(model.Partitioning{Kind: model.PartitionValue, PartitionBy: []string{"type"}, Buckets: 1024,
+		NullIfEmpty: []string{"type"}}, sc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -269,7 +270,8 @@ func TestPathsEqualSpark(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := New(model.Partitioning{Kind: model.PartitionNone, PartitionBy: []string{"v"}}, sc)
+		a, err := New(model.Partitioning{Kind: model.PartitionNone, PartitionBy: []string{"v"},
+			NullIfEmpty: []string{"v"}}, sc)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -303,7 +305,7 @@ func keyByDefinition(t *rapid.T, p model.Partitioning, sc *schema.Schema, vecs m
 				t.Fatal(err)
 			}
 		}
-		dir, err := hive.Dir(name, text, !ok)
+		dir, err := hive.Dir(name, text, !ok || (len(b) == 0 && slices.Contains(p.NullIfEmpty, name)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -362,6 +364,7 @@ func TestAssignerEqualsDumbTwin(t *testing.T) {
 		if p.Kind == model.PartitionHash {
 			p.By = rapid.Permutation(columns).Draw(rt, "hash columns")[:rapid.IntRange(1, 3).Draw(rt, "hashed")]
 		}
+		p.NullIfEmpty = columns[:rapid.IntRange(0, 2).Draw(rt, "nullif")]
 		p.MaxValues = rapid.IntRange(0, 6).Draw(rt, "max values")
 		if p.Numbered() && len(p.PartitionBy) > 0 {
 			p.Spread = rapid.SampledFrom([]int{0, 3, 1024}).Draw(rt, "spread")

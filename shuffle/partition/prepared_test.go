@@ -44,6 +44,7 @@ func TestPreparedBatchesGetTheSamePartitions(t *testing.T) {
 		{Kind: model.PartitionValue, PartitionBy: []string{"c", "a"}, Buckets: 8, MaxValues: 300},
 		{Kind: model.PartitionHash, N: 3, By: []string{"b"}, PartitionBy: []string{"c"}},
 	} {
+		rule.NullIfEmpty = rule.PartitionBy
 		plain, err := New(rule, sc)
 		if err != nil {
 			t.Fatal(err)

@@ -112,7 +112,7 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	}
 	m.heavy.Store(new([]*leafInput))
 	var err error
-	if m.hash, err = newHasher(a.in, a.outputs); err != nil {
+	if m.hash, err = newHasher(a.in, a.outputs, a.Conf.Partitioning.NullIfEmpty); err != nil {
 		return nil, err
 	}
 	if m.keys, err = newKeyStage(m, m.last); err != nil {
@@ -162,15 +162,15 @@ func (m *mapper) background(p parallel.Priority, do func()) {
 	})
 }
 
-// newHasher returns a hasher for every input leaf. In a partition column "" counts as null, because readers get null
-// for it.
-func newHasher(in *schema.Schema, outputs []int) (*contenthash.Hasher, error) {
+// newHasher returns a hasher for every input leaf. An empty text counts as null in the columns nullIfEmpty, unless the
+// files have them.
+func newHasher(in *schema.Schema, outputs []int, nullIfEmpty []string) (*contenthash.Hasher, error) {
 	h, err := contenthash.New(nil, parquet.Leaves(in))
 	if err != nil {
 		return nil, err
 	}
 	for i, output := range outputs {
-		if output < 0 {
+		if output < 0 && slices.Contains(nullIfEmpty, in.Column(i).Name()) {
 			h.EmptyAsNull(i)
 		}
 	}

@@ -23,10 +23,14 @@ func (a *attempt) initAssigner(leaves int) (err error) {
 	if a.rules.AnyCut && len(p.PartitionBy) > 0 && (p.MaxValues == 0 || p.MaxValues > own) {
 		p.MaxValues = own
 	}
-	if a.assign, err = partition.New(p, a.in); err == nil && a.rules.AnyCut && p.Parts == 0 {
+	if a.assign, err = partition.New(p, a.in); err != nil {
+		return err
+	}
+	a.assign.RefuseEmptyText(&p)
+	if a.rules.AnyCut && p.Parts == 0 {
 		a.assign.Group(own, min(max(own/groupShare, minGroups), maxGroups))
 	}
-	return err
+	return nil
 }
 
 // hasBands reports whether every piece has the labels of its rows. To the page store a band is an ordinary partition:

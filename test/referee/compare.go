@@ -152,7 +152,7 @@ func textOf(c Column, value string) string {
 }
 
 // value returns the expression for a column's value. For a text column that became directories, "" and null are the
-// same, as in Hive; the receipt counts such values.
+// same: a job stores one as the other only with nullif or from CSV, and the receipt counts such values.
 func value(c Column, partitionBy []string) string {
 	if c.Type == "VARCHAR" && slices.Contains(partitionBy, c.Name) {
 		return "nullif(" + quoteName(c.Name) + ", '')"

@@ -169,7 +169,7 @@ def iceberg_of_spark() -> None:
 
 def delta_is_created() -> None:
     t, a, b = Table("delta_new", True), rows("a.parquet", 0), rows("b.parquet", ROWS)
-    t.write("repartition", a, "--format", "delta", "--partition-by", "k,ts,price")
+    t.write("repartition", a, "--format", "delta", "--partition-by", "nullif(k, ''),ts,price")
     t.write("query", "from b", "--input", f"b={b}", "--mode", "append")
     t.has(as_table(a, b, empty_is_null=True), [*FILTERS, "score > 1e300"])
 

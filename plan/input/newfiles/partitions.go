@@ -24,12 +24,15 @@ type partitions struct {
 	names   []string       // of the partition columns, as the directories have them; none if there are no partitions
 	columns *schema.Schema // with these names
 	present []string       // the directories that have data files, each once
+	// emptyIsNull are the columns whose empty texts an earlier job may have stored in the directory of null.
+	emptyIsNull []string
 }
 
 // partitionsOf returns the partitions of the output. Their columns have the types that they have in the rows of a
 // survey, so that a condition means the same for both. If s is nil, the names of the directories determine the types.
 func (n *source) partitionsOf(s *survey.Survey) (p partitions, err error) {
 	p = partitions{job: &n.job, names: model.DirectoryColumns(n.job.PartitionBy)}
+	p.emptyIsNull = lists.Without(n.job.PartitionBy, n.output.Dataset.EmptyTextColumns())
 	if d := n.output.Dataset; d != nil {
 		for _, f := range d.Files {
 			p.present = append(p.present, path.Dir(f.RelPath))
@@ -80,7 +83,7 @@ func (p partitions) dropped(where string) (d survey.Dropped, err error) {
 	}
 	columns, err := scope.OfDirectories(p.columns, p.job.PartitionBy, nil)
 	if err == nil {
-		d.Condition, err = columns.Condition("where", where)
+		d.Condition, err = columns.WithEmptyAsNull(p.emptyIsNull).Condition("where", where)
 	}
 	return d, err
 }
@@ -110,7 +113,7 @@ func (p partitions) conditionFor(dirs []string) string {
 		return ""
 	}
 	terms := scope.Terms(lists.Of(p.names, func(name string) scope.Term {
-		return scope.TermOfDirectories(name, nullIncludesEmpty(p.job, p.column(name)))
+		return scope.TermOfDirectories(name, p.nullIncludesEmpty(name))
 	}))
 	for _, where := range []string{terms.Exactly(dirs), terms.Around(dirs)} {
 		if s, err := p.selectorOf(where); err == nil && len(where) <= maxConditionBytes && s.hasAll(dirs) {
@@ -169,6 +172,6 @@ func (p partitions) column(name string) *schema.Column {
 }
 
 // nullIncludesEmpty reports whether the directory for null also has the rows in which a column is an empty text.
-func nullIncludesEmpty(job *compiled.Job, column *schema.Column) bool {
-	return column.PhysicalType() == arrowparquet.Types.ByteArray && slices.Contains(job.PartitionBy, column.Name())
+func (p partitions) nullIncludesEmpty(name string) bool {
+	return p.column(name).PhysicalType() == arrowparquet.Types.ByteArray && slices.Contains(p.emptyIsNull, name)
 }

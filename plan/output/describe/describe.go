@@ -68,9 +68,9 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey, empties bool) (*la
 		return d.change(layout.DescriptionChange{Base: s.Stored.Digest}, before)
 	}
 	inFooters := !d.schema.Input.IsText() && d.forms == nil && !d.schema.Declared.Matter()
-	// An append takes the rules of computed partitions from the description. Its markers also show which job has
-	// published files whose names lack the UUID.
-	needed := len(d.schema.TimeParts) > 0 || d.job.FileName.LacksUUID()
+	// An append takes the rules of computed partitions and nullif from the description. Its markers also show which job
+	// has published files whose names lack the UUID.
+	needed := len(d.schema.TimeParts)+len(d.job.NullIfEmpty()) > 0 || d.job.FileName.LacksUUID()
 	c := layout.DescriptionChange{Replaces: true, Optional: inFooters && !needed}
 	if !listing.ReplacesInput(d.job) && !d.job.QueriesOutput() {
 		return d.change(c, &description.Description{})
@@ -178,6 +178,7 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 		after.Forms = d.again.Apply(after.Forms)
 	}
 	after.Forms.AddsColumns = before.Forms.AddsColumns || (d.job.HasReadList() && d.job.AddsColumns())
+	after.Forms.NullIfEmpty = d.nullIfAfter(before.Forms)
 	valued, err := d.valuedPaths(hasRows)
 	if err != nil {
 		return nil, err
@@ -224,6 +225,12 @@ func (d *describer) derivedAfter(before, after *description.Description) []strin
 		}
 	}
 	return rules
+}
+
+// nullIfAfter returns the partition columns for which this job or an earlier one had nullif.
+func (d *describer) nullIfAfter(before model.Forms) []string {
+	asked := lists.Set(slices.Concat(before.NullIfEmpty, d.job.NullIfEmpty()))
+	return slices.Sorted(slices.Values(lists.Filter(d.job.PartitionBy, func(by string) bool { return asked[by] })))
 }
 
 // formsAfter returns the forms of text that the output has after the job.

@@ -138,6 +138,15 @@ func (c *directories) spelledBy(n *schema.PrimitiveNode) bool {
 	return !slices.ContainsFunc(c.names, func(name string) bool { return !hive.Spells(n, name) })
 }
 
+// storedBy reports whether all names are values of a type, in any spelling.
+func (c *directories) storedBy(n *schema.PrimitiveNode) bool {
+	column := schema.NewColumn(n, 1, 0)
+	return !slices.ContainsFunc(c.names, func(name string) bool {
+		_, err := hive.Parse(column, name)
+		return err != nil
+	})
+}
+
 // respelled returns a name for whose value a type produces another name, or "".
 func (c *directories) respelled(n *schema.PrimitiveNode) string {
 	for _, name := range c.names {
@@ -203,6 +212,9 @@ type Partition struct {
 	// Field is the type that the new files specify for the column; nil if it is that of the job.
 	Field *arrow.Field
 	Note  string
+	// NeedsText states that the directories have texts which are no values of the job's type. That happens with a
+	// DataFrame without rows, whose columns have no types.
+	NeedsText bool
 }
 
 // Origin is where the type of a column of a job comes from.
@@ -235,6 +247,7 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (
 		return p, nil
 	case c.kind == hive.KindText:
 		p.Match, p.Field = layout.MatchUnsure, c.field
+		p.NeedsText = !c.storedBy(own)
 		return p, nil
 	case text && origin == Typed && c.stored != nil && c.typeName() != "":
 		p.Match, p.Field = layout.MatchValue, c.field

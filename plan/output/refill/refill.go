@@ -36,6 +36,7 @@ type Key struct {
 	refilled      []string // those of Empty that have files of other keys, in order
 	changed       []string // those of Empty that had lost single rows of the key before, in order
 	deleted       []string // the partitions in which a job has removed all rows of the key, in order
+	emptyTexts    []string // the columns in which the key has written a directory for the empty text
 	numErased     int      // further such partitions, whose names are forgotten
 	numPartitions int
 	numOthers     int // other keys with rows in the partitions without files
@@ -71,6 +72,7 @@ func Among(ctx context.Context, fsys vfs.FS, out string, m publish.Markers, hash
 	if err != nil {
 		return k, err
 	}
+	k.emptyTexts = hive.EmptyTextColumns(lists.Of(partitions, func(p string) string { return p + "/" }))
 	by := columnsOf(partitions[0], m)
 	filled := map[string]bool{}
 	for _, f := range files {
@@ -170,9 +172,12 @@ func (c columns) values(file string) (_ string, ok bool) {
 	var all []byte
 	for _, want := range c.names {
 		dir, rest, isDir := strings.Cut(file, "/")
-		name, value, _, ok := hive.ParseDir(dir)
+		name, value, null, ok := hive.ParseDir(dir)
 		if !isDir || !ok || !strings.EqualFold(name, want) {
 			return "", false
+		}
+		if value == "" && !null {
+			all = append(all, '=') // the empty text; any other text has this character escaped
 		}
 		if !slices.Contains(c.text, want) {
 			_, value = hive.Meaning(value)

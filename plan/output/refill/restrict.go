@@ -25,7 +25,7 @@ func (k Key) Restrict(s *survey.Survey) (*survey.Survey, error) {
 	for i, by := range s.Job.PartitionBy {
 		var err error
 		column := s.Schema.Columns.Column(pq.LeafIndex(s.Schema.Columns, by))
-		if terms[i], err = scope.TermOfRows(by, column, periods[i]); err != nil {
+		if terms[i], err = scope.TermOfRows(by, column, periods[i], k.emptyIsNull(by)); err != nil {
 			return nil, err
 		}
 	}
@@ -47,13 +47,18 @@ func (k Key) RestrictQuery(job compiled.Job) (_ compiled.Job, notes model.Notes)
 	if !k.selectsRows() {
 		return job, nil
 	}
-	terms := scope.Terms(lists.Of(job.PartitionBy, scope.TermOfSQL))
+	terms := scope.Terms(lists.Of(job.PartitionBy, func(by string) scope.Term {
+		return scope.TermOfSQL(by, k.emptyIsNull(by))
+	}))
 	where, n := terms.First(k.Empty, filter.MaxText)
 	last := job.Stages[len(job.Stages)-1].Name
 	job.Stages = append(slices.Clip(job.Stages), model.StageSpec{Name: last + "_refill", Input: []string{last},
 		SQL: `SELECT * FROM "` + strings.ReplaceAll(last, `"`, `""`) + `" WHERE ` + where})
 	return job, model.Notes{model.CodeKey.Note(k.note(n))}
 }
+
+// emptyIsNull reports whether any rows of the key with an empty text in a column went to the partition of null.
+func (k Key) emptyIsNull(column string) bool { return !slices.Contains(k.emptyTexts, column) }
 
 // selectsRows is false for an output without partition columns, which gets all rows or none.
 func (k Key) selectsRows() bool { return len(k.Empty) > 0 && k.Empty[0] != "." }

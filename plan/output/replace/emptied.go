@@ -71,7 +71,7 @@ func EmptyDir(conf *model.JobConf, old []layout.OldFile) (dir string, _ error) {
 			node, _ := columns.Column(leaf).SchemaNode().(*schema.PrimitiveNode)
 			value = hive.Placeholder(by, node, valuesOf(name, old))
 		}
-		own, err := hive.Dir(name, []byte(value), false)
+		own, err := hive.Dir(name, []byte(value), value == "")
 		if err != nil {
 			return "", nil //nolint:nilerr // the name is too long, but the values of the job can be shorter
 		}

@@ -263,6 +263,7 @@ func (j *Queries) surveyResult(ctx context.Context, last *step) (*survey.Survey,
 	}
 	r := survey.Request{FS: j.config.FS, Job: j.job.QueryResult(last.schema), Purpose: schemas.ForResult,
 		Result: j.describeResult(last)}
+	r.Job.CSVCells = j.csvCells(last)
 	r.Job.Widen = r.Job.Widen && j.output.Kind != output.Table // there it applies only to the new files
 	if err := guard.Paths(&r.Job); err != nil {
 		return nil, err

@@ -22,12 +22,15 @@ type Passed struct {
 	Forms *model.Forms `json:"forms,omitempty"`
 	// AsText is that of compiled.Job.FromStaged.
 	AsText []string `json:"as_text,omitempty"`
+	// CSVCells is that of compiled.Result.
+	CSVCells []string `json:"csv_cells,omitempty"`
 }
 
 // surveyAsStaged is surveyResult for a result that is treated as if it were staged already.
 func (j *Queries) surveyAsStaged(ctx context.Context, last *step) (*survey.Survey, error) {
-	j.passed.AsText = j.widenedToText(last)
+	j.passed.AsText, j.passed.CSVCells = j.widenedToText(last), j.csvCells(last)
 	r := survey.Request{FS: j.config.FS, Job: j.job.FromStaged(last.schema, j.passed.AsText)}
+	r.Job.CSVCells = j.passed.CSVCells
 	s, err := input.SurveyStaged(ctx, r, j.output)
 	return s, j.Reworded(err)
 }

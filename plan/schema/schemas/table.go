@@ -35,13 +35,14 @@ func (s *Schema) ToTable() *model.TableWriting {
 
 // Partitioning returns the partitioner of a job, with the partitions of the table if the job adds rows to one.
 func (s *Schema) Partitioning(job *compiled.Job) model.Partitioning {
-	if s.Table == nil || len(s.Table.Fields) == 0 {
-		return job.Partitioning()
+	p := job.Partitioning()
+	if s.Table != nil && len(s.Table.Fields) > 0 {
+		named := *job
+		named.PartitionBy, named.WritePartitionColumns = s.Table.PartitionBy, s.Table.KeepColumns
+		p = named.Partitioning()
+		p.Fields = s.Table.Fields
 	}
-	named := *job
-	named.PartitionBy, named.WritePartitionColumns = s.Table.PartitionBy, s.Table.KeepColumns
-	p := named.Partitioning()
-	p.Fields = s.Table.Fields
+	p.NullIfEmpty = s.nullIfEmpty(job, &p)
 	return p
 }
 

@@ -92,6 +92,9 @@ func (t *target) checkOptions(job *compiled.Job) error {
 			"the job names the command that does if a value needs another type", t.Name)
 	case job.Again:
 		return model.Failf(model.ReasonUser, "again: %s", model.NotAgainInTables)
+	case len(job.NullIfEmpty()) > 0 && t.Format != model.TableDelta:
+		return model.Failf(model.ReasonUser, "partition_by: an Iceberg table keeps an empty text apart from null, so it "+
+			"needs no nullif: name only the column, or change its values with `sluice query`")
 	case job.WritePartitionColumns && t.Format == model.TableDelta:
 		return model.Failf(model.ReasonUser,
 			"write_partition_columns: a Delta table has the values of its partitions in its log, and not in its files: remove the option")
@@ -153,8 +156,10 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	marks := slices.Concat(before.Marks, lists.Of(own.UnstoredMarks(o.Job), strings.ToLower))
 	after.Marks = slices.Compact(slices.Sorted(slices.Values(marks)))
 	after.AddsColumns = before.AddsColumns || (o.Job.HasReadList() && o.Job.AddsColumns())
+	nullIf := slices.Concat(before.NullIfEmpty, o.Job.NullIfEmpty())
+	after.NullIfEmpty = slices.Compact(slices.Sorted(slices.Values(nullIf)))
 	if own.Input.IsText() || own.Declared.Matter() || len(after.Marks) > len(before.Marks) ||
-		after.AddsColumns != before.AddsColumns || converted {
+		after.AddsColumns != before.AddsColumns || len(after.NullIfEmpty) > len(before.NullIfEmpty) || converted {
 		out.Properties, err = description.TableProperties(own.Declared.AddTo(after, before))
 	}
 	return fit, out, err

@@ -39,7 +39,7 @@ func Directories(job *compiled.Job, d *existing.DataSet) (*existing.DataSet, err
 					"type: %s: partition column %q has the value %q in %s, which %v: state its form with --date-format or "+
 						"--timestamp-format, or rename that directory", option, column, model.Value(text), file, err)}
 			}
-			return hive.Dir(column, []byte(value), false)
+			return hive.Dir(column, []byte(value), value == "")
 		}
 		if d, err = d.WithDirectoriesAs(arrow.Field{Name: column, Type: dt, Nullable: true}, rename); err != nil {
 			return nil, err

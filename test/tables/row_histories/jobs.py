@@ -182,9 +182,9 @@ class Jobs:
         rows = rng.sample(state.rows, min(len(state.rows), rng.choice([0, 1, 3, 20]))) + self.source.batch()[:2]
         listed = [row for row in rows if data.has_key(row, key)] or [Row(0, 1, "7", 0.0, 1, data.START, "a")]
         file = self.work / f"keys-{next(self.numbers)}.{rng.choice(data.FORMATS)}"
+        listed = self.output.as_stored(listed)  # only an output that has had nullif takes an empty key for null
         data.write(rng, listed, file, rng.sample(key, len(key)))
         arguments = ["delete", *self.output.in_place, "--matching", str(file)]
-        listed = self.output.as_stored(listed)
         return Job("delete --matching", arguments, lambda stored, _: model.delete_matching(stored, listed, key))
 
     def deduplicate(self, newest: list[str], whole: bool = False) -> Job:

@@ -84,11 +84,17 @@ class Output:
 
     def layout(self, state: State) -> list[str]:
         """Returns the options of a job that adds rows."""
+        if self.null_if():
+            return self.null_if()
         exists = self.is_table and state.version is not None
         return ["--partition-by", self.partition_by] if self.partition_by and not exists else []
 
+    def null_if(self) -> list[str]:
+        """Returns the options with which a job stores an empty text as null, if the output cannot keep it."""
+        return ["--partition-by", "nullif(p, '')"] if self.partition_by == "p" and not self.keeps_empty_partition else []
+
     def as_stored(self, rows: list[Row]) -> list[Row]:
-        if self.partition_by != "p" or self.keeps_empty_partition:
+        if not self.null_if():
             return rows
         return [row._replace(p=row.p or None) for row in rows]
 

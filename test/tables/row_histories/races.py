@@ -43,7 +43,7 @@ def job_of(history: History, verb: str) -> tuple[list[str], Change]:
         options = ["--unique-by", "serial"]
     file = history.work / f"race-{history.source.last_serial}.parquet"
     data.write(history.rng, change.added, file)
-    return ["repartition", str(file), *output.as_output, "--mode", verb, *options], change
+    return ["repartition", str(file), *output.as_output, *output.null_if(), "--mode", verb, *options], change
 
 
 def append_during(job: Future, history: History) -> list[Row]:

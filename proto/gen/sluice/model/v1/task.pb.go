@@ -508,9 +508,13 @@ type Partitioning struct {
 	Band int64 `protobuf:"varint,623,opt,name=band" json:"band,omitempty"`
 	// Least number of buckets over which the numbered partitions of all directories are spread; 0 means that the bucket
 	// is the number.
-	Spread        int64 `protobuf:"varint,153,opt,name=spread" json:"spread,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Spread int64 `protobuf:"varint,153,opt,name=spread" json:"spread,omitempty"`
+	// The columns in partition_by whose empty texts go to the partition of null.
+	NullIfEmpty []string `protobuf:"bytes,270,rep,name=null_if_empty,json=nullIfEmpty" json:"null_if_empty,omitempty"`
+	// Whether the empty texts of other columns get a directory of their own. Otherwise they fail the task.
+	KeepsEmptyText bool `protobuf:"varint,271,opt,name=keeps_empty_text,json=keepsEmptyText" json:"keeps_empty_text,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Partitioning) Reset() {
@@ -737,6 +741,20 @@ func (x *Partitioning) GetSpread() int64 {
 		return x.Spread
 	}
 	return 0
+}
+
+func (x *Partitioning) GetNullIfEmpty() []string {
+	if x != nil {
+		return x.NullIfEmpty
+	}
+	return nil
+}
+
+func (x *Partitioning) GetKeepsEmptyText() bool {
+	if x != nil {
+		return x.KeepsEmptyText
+	}
+	return false
 }
 
 // Curve divides the rows of a directory into sections of a space-filling curve.
@@ -3435,7 +3453,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xdf\x06\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xaf\a\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3469,7 +3487,9 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\x12/\n" +
 	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\x12\x13\n" +
 	"\x04band\x18\xef\x04 \x01(\x03R\x04band\x12\x17\n" +
-	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\"_\n" +
+	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\x12#\n" +
+	"\rnull_if_empty\x18\x8e\x02 \x03(\tR\vnullIfEmpty\x12)\n" +
+	"\x10keeps_empty_text\x18\x8f\x02 \x01(\bR\x0ekeepsEmptyText\"_\n" +
 	"\x05Curve\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12*\n" +
 	"\x04grid\x18\x02 \x03(\v2\x16.sluice.model.v1.StepsR\x04grid\x12\x16\n" +
