@@ -35,8 +35,8 @@ func (e Encryption) Scheme() string {
 	return SchemeS3
 }
 
-// KeptKeys specifies how new data files get the encryption keys of stored ones. Other objects never do: readers of one
-// partition may lack the key of another, and need the markers of the dataset or the log of the table.
+// KeptKeys specifies how new data files get the encryption keys and tags of stored ones. Other objects never do:
+// readers of one partition may lack the key of another, and need the markers of the dataset or the log of the table.
 type KeptKeys struct {
 	// Partitions has the keys of the files that the job writes again, ordered by Dir. Here Dir is no URL, but the part of
 	// a partition's path that By selects.
@@ -46,6 +46,17 @@ type KeptKeys struct {
 	WholePath bool     `json:"whole_path,omitempty"`
 	// Search is the URL of the dataset in which tasks look up the keys of other partitions; "" if these get none.
 	Search string `json:"search,omitempty"`
+	// Tags has the partitions with other tags than OtherTags, in the order and the form of Partitions.
+	Tags      []KeptTags `json:"tags,omitempty"`
+	OtherTags string     `json:"other_tags,omitempty"`
+	// SearchesTags states that the job replaces the partitions that get rows, so that tasks look up their tags in Search.
+	SearchesTags bool `json:"searches_tags,omitempty"`
+}
+
+// KeptTags are the tags for the new files of a partition, as the query of a URL.
+type KeptTags struct {
+	Dir  string `json:"dir"`
+	Tags string `json:"tags"`
 }
 
 // Encryption returns the stated rules for the objects of the job.

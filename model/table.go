@@ -141,6 +141,8 @@ type TableWriting struct {
 	Tag string `json:"tag,omitempty"`
 	// Staged makes the attempts of a plan with a Tag stage their files nevertheless, inside the table.
 	Staged bool `json:"staged,omitempty"`
+	// Private makes attempts create the files on a disk for their owner only. They get their access before the commit.
+	Private bool `json:"private,omitempty"`
 	// Hashed is set if the paths of files with an OwnID begin with a hash.
 	Hashed *HashedPaths `json:"hashed,omitempty"`
 	// Lengths are the limits for texts in new rows.
@@ -215,6 +217,8 @@ type FileMetrics struct {
 	Partition string `json:"partition"`
 	// Rewritten reports that the file replaces one of the table; see PartitionFile. Partition is then as in a compaction.
 	Rewritten bool `json:"rewritten,omitempty"`
+	// Original is the path of the file that it replaces then.
+	Original string `json:"original,omitempty"`
 	// Values has the value of each of Partitioning.Fields; nil is null.
 	Values [][]byte `json:"values,omitempty"`
 	// Splits are the offsets of the row groups.

@@ -24,6 +24,8 @@ type Info struct {
 	// two layers of that encryption. Listings need not return them.
 	KMSKey   string `json:"-"`
 	KMSTwice bool   `json:"-"`
+	// HasTags reports that the answer counts some tags. Only Stat and Get return it, and only for a Tagger.
+	HasTags bool `json:"-"`
 	// Grows reports an object to which bytes can be appended. Only listings return it.
 	Grows bool `json:"-"`
 	// Archived reports an object that may have to be restored before it can be read. Only listings return it.

@@ -30,9 +30,9 @@ type StageOptions struct {
 	// PartsDir is the directory for the parts in a store that is a PartKeeper, with '/' at its end. If it is "", the store
 	// chooses the place.
 	PartsDir string
-	// Encryption, if set, returns the rule for the file, or zero for that of the context. It runs while the file is
-	// written, so that its requests delay no other file.
-	Encryption func(context.Context) (model.Encryption, error)
+	// Protection, if set, returns the rule and the tags for the file, each zero for those of the context. It runs while
+	// the file is written, so that its requests delay no other file.
+	Protection func(context.Context) (model.Encryption, Tags, error)
 }
 
 // Upload is a file that is being staged: a multipart upload that is not completed here. Files of every size, including
@@ -79,9 +79,9 @@ func (b *Bucket) Stage(ctx context.Context, key string, opt StageOptions) (*Uplo
 // create creates the upload. If an answer is lost, the store keeps an unknown upload, which gc finds by its key.
 func (u *Upload) create() error {
 	defer close(u.created)
-	var rules []model.Encryption
-	if rules, u.failed = u.encryption(); u.failed != nil {
-		return u.failed
+	rules, tags, err := u.protection()
+	if u.failed = err; err != nil {
+		return err
 	}
 	if u.b.scheme != S3 {
 		u.staged.Encryption = rules
@@ -90,7 +90,7 @@ func (u *Upload) create() error {
 		u.staged.UploadID = keeper.UploadIn(u.opt.PartsDir, u.staged.Token)
 		return nil
 	}
-	ctx := WithEncryption(u.ctx, rules)
+	ctx := WithTags(WithEncryption(u.ctx, rules), tags)
 	u.failed = u.b.do(ctx, OpCreateUpload, u.staged.Key, 0, func(ctx context.Context) (err error) {
 		u.staged.UploadID, err = u.w.CreateUpload(ctx, u.staged.Key, u.staged.Token)
 		return err
@@ -98,19 +98,19 @@ func (u *Upload) create() error {
 	return u.failed
 }
 
-// encryption returns the rule for the file, if there is one.
-func (u *Upload) encryption() (_ []model.Encryption, err error) {
+// protection returns the rule for the file, if there is one, and its tags.
+func (u *Upload) protection() (_ []model.Encryption, tags Tags, err error) {
 	var rule model.Encryption
-	if u.opt.Encryption != nil {
-		rule, err = u.opt.Encryption(u.ctx)
+	if u.opt.Protection != nil {
+		rule, tags, err = u.opt.Protection(u.ctx)
 	}
 	if err == nil && rule.Method == "" { // the request that creates the upload reports wrong variables
 		rule, _ = EncryptionOf(u.ctx, URL{u.b.scheme, u.b.name, u.staged.Key})
 	}
 	if rule.Method == "" {
-		return nil, err
+		return nil, tags, err
 	}
-	return []model.Encryption{rule}, err
+	return []model.Encryption{rule}, tags, err
 }
 
 // Write appends bytes to the file. The error may be that of any part sent before. The file is then lost.

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -25,15 +26,18 @@ const (
 )
 
 // kmsLake is the bucket s3://lake. As in S3, an object gets the encryption that its request asks for, or else the
-// default, and the answers state it. An encryption is written as "METHOD KEY".
+// default, and the answers state it. An encryption is written as "METHOD KEY". Likewise it gets tags, which the answers
+// count.
 type kmsLake struct {
 	*testing.T
+	dir string // of the server
 
 	mu       sync.Mutex
 	usual    string            // the default
 	demanded string            // by the policy; "" for nothing
 	objects  map[string]string // the encryption by path
 	created  map[string]string // that of the objects of the last command
+	tags     map[string]string // by path, as the query of a URL
 	heads    int               // of data files, by the last command
 }
 
@@ -45,9 +49,14 @@ func newKMSLake(t *testing.T) *kmsLake {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &kmsLake{T: t, usual: "AES256", objects: map[string]string{}}
+	l := &kmsLake{T: t, usual: "AES256", objects: map[string]string{}, tags: map[string]string{},
+		created: map[string]string{}, dir: server.Dir}
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("tagging") {
+			l.answerTags(w, r.URL.Path)
+			return
+		}
 		if l.accepts(w.Header(), r) {
 			proxy.ServeHTTP(w, r)
 			return
@@ -72,7 +81,7 @@ func (l *kmsLake) accepts(answer http.Header, r *http.Request) bool {
 			return false
 		}
 		l.objects[name] = cmp.Or(asked, l.usual)
-		l.created[name] = l.objects[name]
+		l.created[name], l.tags[name] = l.objects[name], r.Header.Get("X-Amz-Tagging")
 	}
 	if r.Method == http.MethodHead && strings.HasSuffix(name, ".parquet") && l.created[name] == "" {
 		l.heads++
@@ -80,7 +89,26 @@ func (l *kmsLake) accepts(answer http.Header, r *http.Request) bool {
 	method, key, _ := strings.Cut(l.objects[name], " ")
 	answer.Set(methodHeader, method)
 	answer.Set(kmsKeyHeader, key)
+	if tags := l.tags[name]; tags != "" {
+		answer.Set("X-Amz-Tagging-Count", fmt.Sprint(1+strings.Count(tags, "&")))
+	}
 	return true
+}
+
+func (l *kmsLake) answerTags(w http.ResponseWriter, name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	tags, err := url.ParseQuery(l.tags[name])
+	if err != nil || len(tags) == 0 {
+		l.Errorf("the tags of %s are requested, although no answer has counted any: %v", name, err)
+	}
+	answer := "<Tagging><TagSet>"
+	for key := range tags {
+		answer += "<Tag><Key>" + key + "</Key><Value>" + tags.Get(key) + "</Value></Tag>"
+	}
+	if _, err := io.WriteString(w, answer+"</TagSet></Tagging>"); err != nil {
+		l.Error(err)
+	}
 }
 
 func (l *kmsLake) configure(usual, demanded string) {
@@ -200,7 +228,7 @@ func TestOtherKMSKeysAreNamed(t *testing.T) {
 func TestVariablesSatisfyAPolicyOnEncryption(t *testing.T) {
 	testpart.Only(t, "gate")
 	l := newKMSLake(t)
-	l.load("s3://lake/t", "aws:kms old", "aws:kms other")
+	l.load("s3://lake/t", "aws:kms old", "aws:kms old")
 	l.configure("AES256", "aws:kms new")
 	for _, c := range []struct{ method, key, says string }{
 		{"", "", "if the bucket's policy demands encryption, set AWS_SERVER_SIDE_ENCRYPTION and AWS_SSE_KMS_KEY_ID"},
@@ -340,13 +368,16 @@ func (l *kmsLake) refuses(command string) {
 	}
 }
 
-func TestTwoKeysNeedAStatedOne(t *testing.T) {
+func TestOnlyAJobThatMixesTwoKeysNeedsAStatedOne(t *testing.T) {
 	testpart.Only(t, "gate")
 	l := newKMSLake(t)
 	l.load("s3://lake/t", "aws:kms old", "aws:kms new")
-	l.refuses("compact s3://lake/t --dry-run")
-	l.refuses("compact s3://lake/t")
-	l.refuses("repartition a.csv -n 1 --mode append --out s3://lake/t")
+	const mixes = "repartition s3://lake/t -n 1 --mode overwrite --out s3://lake/t"
+	l.refuses(mixes + " --dry-run")
+	l.refuses(mixes)
+	if code, said := l.run("compact s3://lake/t"); code != 0 || !strings.Contains(said, "keys or tags are not merged") {
+		t.Errorf("exit code %d, want the reason why nothing is merged: %s", code, said)
+	}
 	l.setEnv("", "new")
 	l.writes("compact s3://lake/t", "aws:kms new", "aws:kms new")
 }

@@ -103,7 +103,7 @@ func (j *job) placed(c model.JobConf) model.JobConf {
 	if claimed := j.Conf.ToTable; claimed != nil && c.ToTable != nil {
 		c.ToTable = new(*c.ToTable)
 		c.ToTable.Record = claimed.Record
-		c.ToTable.Encryption = claimed.Encryption
+		c.ToTable.Encryption, c.ToTable.Private = claimed.Encryption, claimed.Private
 		c.ToTable.Tag, c.ToTable.Staged = claimed.Tag, claimed.Staged
 	}
 	return c

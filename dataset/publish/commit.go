@@ -95,12 +95,20 @@ func (l places) readyFiles(ctx context.Context, a commit.StepArgs, left Left) er
 	if !postponed {
 		return l.nameFiles(ctx, a.Manifests, left, give, a.Conf.Spec.NoFsync)
 	}
+	dirs, err := l.newDirs(l.out)
+	if err != nil {
+		return err
+	}
 	return eachStaged(l.fs, a.Manifests, func(f model.StagedFile) error {
 		found, err := l.find(f)
 		if err != nil {
 			return err
 		}
-		return give(found.Path, f.Final, "")
+		like, err := dirs.nearestExample(filepath.Dir(f.Final))
+		if err != nil {
+			return err
+		}
+		return give(found.Path, f.Final, like)
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 // dirs creates the directories in which new files get their names.
@@ -114,6 +116,20 @@ func (d *dirs) example(dir string) (string, error) {
 		return "", err
 	}
 	return like, d.l.fs.Rename(made, like)
+}
+
+// nearestExample is example for a directory that must not be created yet. It will inherit from the nearest one that
+// exists.
+func (d *dirs) nearestExample(rel string) (string, error) {
+	if made, known := d.made[rel]; known {
+		return made.like, nil
+	}
+	like, err := d.example(filepath.Join(d.target, rel))
+	if (missing(err) || errors.Is(err, unix.ENOTDIR)) && rel != "." {
+		like, err = d.nearestExample(filepath.Dir(rel))
+	}
+	d.made[rel] = madeDir{like: like}
+	return like, err
 }
 
 func (l places) exampleName() string { return "_like-" + string(l.job) + ".tmp" }

@@ -36,7 +36,7 @@
 //	parts.go, links.go, foreign.go   the exchange of single directories, unless another program writes there
 //	replacement.go, watch.go         which old files go, and which changes by other programs are conflicts
 //	rewritten.go, otherkeys.go       what differs for a delete, and for a job that compares keys
-//	heirs.go                         the access of files that are written again
+//	heirs.go                         the access of files that replace others
 //	provisional.go                   which syncs a short job can postpone
 //	undo.go                          removes the files of a job that failed or was cancelled
 //	recover.go, gc.go                finish or undo the publication of a dead job

@@ -61,7 +61,7 @@ func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure Meas
 	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests, Compaction: a.Compacts(),
 		ChangesRows: a.Replacement.ChangesRows, ReusesNames: a.Replacement.Names != ""}
-	r.Rewrites = rewrites(&a.Replacement)
+	r.Rewrites = replacesData(&a.Replacement)
 	removed, err := Removed(a, added)
 	if err != nil {
 		return commit.StepResult{}, err

@@ -24,7 +24,7 @@ const (
 type Cache struct {
 	footers *parquet.Footers
 	heads   *record.Heads // has the limit of footers, of which a job on text has few
-	keys    seenKeys
+	seen    seenValues
 
 	mu         sync.Mutex       // guards the following fields
 	objects    map[string]*kept // by URL

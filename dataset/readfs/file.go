@@ -86,7 +86,8 @@ func (f *FS) openOfTable(u storage.URL, e *expected) vfs.File {
 
 // fileOf returns an object whose field file is set.
 func (f *FS) fileOf(e *expected) *file {
-	return &file{File: e.file, readOnly: readOnly{name: e.url, info: e.info}, cache: f.cache, keepsHead: e.headBytes > 0}
+	return &file{File: e.file, readOnly: readOnly{name: e.url, info: e.info}, cache: f.cache, seen: f.seen(),
+		keepsHead: e.headBytes > 0}
 }
 
 // readOnly has the methods that all open objects have in common.
@@ -121,8 +122,9 @@ type file struct {
 	head []byte // its first bytes, from the cache
 	off  int64  // of Read and Seek, which one goroutine calls
 
-	cache     *Cache // receives a small object when it is closed; may be nil
-	keepsHead bool   // the cache also receives the beginning of a large object
+	cache     *Cache      // receives a small object when it is closed; may be nil
+	keepsHead bool        // the cache also receives the beginning of a large object
+	seen      *seenValues // receives its protection; may be nil
 }
 
 func (f *file) Name() string { return f.name }
@@ -180,8 +182,8 @@ func (f *file) Close() error {
 	if head := f.Head(); f.keepsHead || int64(len(head)) == f.Size() {
 		f.cache.put(f.name, f.info, head)
 	}
-	if answer := f.LatestAnswer(); answer != nil && f.cache != nil {
-		f.cache.keys.put(f.name, answer, &f.info)
+	if answer := f.LatestAnswer(); answer != nil && f.seen != nil {
+		f.seen.putAnswer(f.name, answer, &f.info)
 	}
 	return f.File.Close()
 }

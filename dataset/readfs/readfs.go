@@ -33,6 +33,7 @@ type FS struct {
 	buckets Buckets
 	footers *semaphore.Weighted // see ReserveFooter
 	cache   *Cache              // may be nil
+	own     seenValues          // in place of those of a cache
 
 	mu          sync.Mutex              // guards the fields below; never held during a request
 	known       map[string]storage.Info // by URL

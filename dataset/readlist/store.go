@@ -51,6 +51,9 @@ func DefaultDir(out string) string {
 	return top + filepath.Join(above, "_"+strings.ReplaceAll(name, "=", "%3D")+dirEnding, below)
 }
 
+// IsDefaultDir reports whether Sluice has chosen the directory of a list, next to a dataset or in a table.
+func IsDefaultDir(dir string) bool { return strings.Contains(dir+"/", dirEnding+"/") }
+
 // Store changes the files of lists, in directories and in buckets.
 type Store struct {
 	FS      vfs.FS

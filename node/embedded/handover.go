@@ -42,6 +42,9 @@ func NewHandover(ctx context.Context, spec *model.JobSpec) (h *Handover, err err
 	if h.rows, err = rows.Create(ctx, vfs.OS, h.stores, spec.Out, publish.ThisProcess()); err != nil {
 		return nil, errors.Join(err, h.stores.Close())
 	}
+	if err := h.rows.ConcealOwn(ctx); err != nil {
+		return nil, h.Done(err)
+	}
 	h.Dir = &spool.Dir{FS: h.rows.FS(ctx), Path: h.rows.Dir()}
 	readArrived(spec, h.rows.Path)
 	return h, nil
@@ -70,7 +73,10 @@ func HoldRows(ctx context.Context, out string, pid int, made func(path string) e
 	if err != nil {
 		return err
 	}
-	if err := made(d.Path); err != nil {
+	if err = d.ConcealOwn(ctx); err == nil {
+		err = made(d.Path)
+	}
+	if err != nil {
 		return errors.Join(err, d.Remove(ctx))
 	}
 	return d.Hold(ctx)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/work"
@@ -24,9 +25,18 @@ func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error
 		return err
 	}
 	tmp := hiddenName(to)
-	f, err := fsys.CreateNew(tmp)
+	create := fsys.CreateNew
+	if _, err := fsys.Stat(to); err == nil { // another user who opened the file now could read it later
+		create = fsys.CreatePrivate
+	}
+	f, err := create(tmp)
 	if err != nil {
 		return err
+	}
+	if replace {
+		if err := protection.Succeed(fsys, tmp, to); err != nil {
+			return errors.Join(err, f.Close(), fsys.Remove(tmp))
+		}
 	}
 	return completeFile(fsys, f, tmp, to, replace, write)
 }
@@ -36,8 +46,16 @@ func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error
 func moveFile(fsys vfs.FS, from, to string, replace bool) (moved bool, err error) {
 	tmp := hiddenName(to)
 	dir := filepath.Dir(to)
-	if fsys.MkdirAll(dir) != nil || !canMove(fsys, filepath.Dir(from), dir) || fsys.Rename(from, tmp) != nil {
+	if fsys.MkdirAll(dir) != nil || !canMove(fsys, filepath.Dir(from), dir) {
 		return false, nil //nolint:nilerr // the copy reports the error if it has the same cause
+	}
+	if replace { // while no other user can reach the file
+		if err := protection.Succeed(fsys, from, to); err != nil {
+			return true, err
+		}
+	}
+	if fsys.Rename(from, tmp) != nil {
+		return false, nil //nolint:nilerr // likewise
 	}
 	f, err := fsys.Open(tmp)
 	if err != nil {
@@ -77,13 +95,7 @@ func hiddenName(file string) string {
 
 // completeFile calls write with the open file tmp, syncs and closes it, and gives it the name to.
 func completeFile(fsys vfs.FS, f vfs.File, tmp, to string, replace bool, write func(io.Writer) error) (err error) {
-	if replace {
-		err = copyAccess(fsys, tmp, to)
-	}
-	if err == nil {
-		err = write(f)
-	}
-	if err == nil {
+	if err = write(f); err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
@@ -93,18 +105,6 @@ func completeFile(fsys vfs.FS, f vfs.File, tmp, to string, replace bool, write f
 		return errors.Join(err, fsys.Remove(tmp))
 	}
 	return fsys.SyncDir(filepath.Dir(to))
-}
-
-func copyAccess(fsys vfs.FS, to, from string) error {
-	switch err := fsys.CopyAccess(to, from); {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil
-	case errors.Is(err, fs.ErrPermission):
-		return model.Failf(model.ReasonUser,
-			"output %s belongs to another user, and a new file cannot get its owner and permissions (%w): remove it, or choose another --out", from, err)
-	default:
-		return err
-	}
 }
 
 // place renames a complete file. Without replace, no other file is replaced that was created in the meantime, if the

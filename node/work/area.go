@@ -92,8 +92,12 @@ func (w *Work) sharedArea(ctx context.Context, spec *model.JobSpec) (_ losers.Pl
 	if err != nil {
 		return losers.Place{}, nil, false
 	}
-	return losers.Place{FS: w.Files(ctx), Dir: d.Path, Shared: true},
-		func() error { return d.Remove(context.WithoutCancel(ctx)) }, true
+	remove = func() error { return d.Remove(context.WithoutCancel(ctx)) }
+	if d.Conceal(ctx) != nil {
+		_ = remove() // it is empty, and gc removes it otherwise
+		return losers.Place{}, nil, false
+	}
+	return losers.Place{FS: w.Files(ctx), Dir: d.Path, Shared: true}, remove, true
 }
 
 // scratchArea creates a directory on the disk of a scratch space that has the most room.

@@ -76,7 +76,13 @@ func (c *claimer) Begin(ctx context.Context, p *plan.Plan) (j layout.Job, err er
 	}
 	j.Conf.Out = c.prepared.Out
 	j.Conf.StagingDir, j.Conf.ShareToken = c.prepared.StagingDir, c.prepared.ShareToken
-	if list != nil {
+	if p.Table == nil { // a table has done that with its record
+		err = c.concealStaging(ctx, &j)
+	}
+	if err == nil && list != nil {
+		err = c.concealList(ctx, j.List.Dir, j.Conf.Out)
+	}
+	if err == nil && list != nil {
 		j.List.Draft, err = c.lists().WriteDraft(ctx, j.List.Dir, list)
 	}
 	if err == nil {
@@ -140,7 +146,7 @@ func (c *claimer) beginInTable(ctx context.Context, p *plan.Plan, j *layout.Job)
 		record.Change.Key = p.Job.KeyHash()
 	}
 	record.Replace(j.Replacement, p.Partitions)
-	record.SetSources(to.Snapshot)
+	record.SetReplaced(to.Snapshot)
 	j.Replacement.Files, j.Replacement.Watched = nil, nil // the record has what the commit needs of them
 	list, j.List = newfiles.NextList(p.Survey, j)
 	if list != nil {
@@ -160,7 +166,7 @@ func (c *claimer) beginInTable(ctx context.Context, p *plan.Plan, j *layout.Job)
 	}
 	for _, w := range writings {
 		w.Record, w.Tag = prepared.Record, prepared.Tag
-		w.Staged = prepared.Staged
+		w.Staged, w.Private = prepared.Staged, prepared.Private
 	}
 	return list, nil
 }

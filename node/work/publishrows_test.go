@@ -117,7 +117,7 @@ func (p *proc) stageFiles(ctx context.Context, conf model.JobConf, files map[str
 		if bucket == nil {
 			w.must(vfs.WriteFile(fsys, f.Staged, content))
 		} else {
-			upload, err := bucket.Stage(f.Staged, name, "", f.Bytes)
+			upload, err := bucket.Stage(f.Staged, name, "", "", f.Bytes)
 			w.must(err)
 			_, err = upload.Write(content)
 			w.must(errors.Join(err, upload.Sync(), upload.Close()))

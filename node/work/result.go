@@ -39,10 +39,11 @@ func (c *claimer) StagingDir(out string) (string, error) {
 
 func (c *claimer) createResult(ctx context.Context) error {
 	d, err := rows.CreateForJob(ctx, c.FS, c.Stores, c.resultOf, c.job.Job)
-	if err == nil {
-		c.keepResult(c.job.Job, d)
+	if err != nil {
+		return err
 	}
-	return err
+	c.keepResult(c.job.Job, d)
+	return d.Conceal(ctx)
 }
 
 func (c *claimer) writeHandover(ctx context.Context, p *plan.Plan) error {

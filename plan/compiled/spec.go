@@ -6,6 +6,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
+// StatedEncryption returns the rules of the submitter for new objects.
+func (j *Job) StatedEncryption() []model.Encryption { return j.given.Encryption }
+
 // Spec returns the job in the form of the wire and the command line, for tasks, publishers and messages. A step passes
 // the result on, and reads nothing from it.
 func (j *Job) Spec() *model.JobSpec {

@@ -17,7 +17,7 @@ type expectingStore struct {
 	expected map[string]int64
 }
 
-func (s expectingStore) Stage(staged, _, _ string, expectedBytes int64) (vfs.File, error) {
+func (s expectingStore) Stage(staged, _, _, _ string, expectedBytes int64) (vfs.File, error) {
 	s.expected[staged] = expectedBytes
 	return s.CreateNew(staged)
 }

@@ -55,6 +55,7 @@ type outFile struct {
 	queue  queue
 
 	partition string // its path
+	original  string // the path of the only file whose rows it has; "" for none
 
 	records record.Writer // for other formats
 	sent    int64         // bytes of records that the sender has got
@@ -101,7 +102,7 @@ func (o *outFile) open() (err error) {
 	case o.place != nil:
 		o.f, err = o.place.create(o.path)
 	default:
-		o.f, err = stage(o.fs, o.path, o.final, o.partition, o.expected.Load())
+		o.f, err = stage(o.fs, o.path, o.final, o.partition, o.original, o.expected.Load())
 	}
 	return err
 }

@@ -13,7 +13,8 @@ import (
 // inPlace has the files that an attempt writes under their final names on a disk, and the directories that it has made
 // for them. Its methods may be called concurrently.
 type inPlace struct {
-	fs vfs.FS
+	fs      vfs.FS
+	private bool // as in model.TableWriting
 
 	mu          sync.Mutex // guards the rest
 	files, dirs []string
@@ -25,8 +26,12 @@ const maxCreates = 5
 // create creates a file and the directories above it. The publication syncs the directories.
 func (p *inPlace) create(name string) (f vfs.File, err error) {
 	p.note(&p.files, name)
+	create := p.fs.CreateNew
+	if p.private {
+		create = p.fs.CreatePrivate
+	}
 	for range maxCreates {
-		if f, err = p.fs.CreateNew(name); !errors.Is(err, fs.ErrNotExist) {
+		if f, err = create(name); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 		if err := p.makeDir(filepath.Dir(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -22,8 +22,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Sync makes a file durable, and completes it if it is written in place. Remove with the staged name deletes it.
 type Stager interface {
 	// Stage begins a file whose final name is below the output directory. partition is the path of its partition,
-	// which in a table need not be its directory. expectedBytes estimates its size, and is 0 if that is unknown.
-	Stage(staged, final, partition string, expectedBytes int64) (vfs.File, error)
+	// which in a table need not be its directory. original is the file that it is a new version of, or "". expectedBytes
+	// estimates its size, and is 0 if that is unknown.
+	Stage(staged, final, partition, original string, expectedBytes int64) (vfs.File, error)
 	// Upload returns what the publisher needs to know about a synced file.
 	Upload(staged string) (json.RawMessage, error)
 }
@@ -47,9 +48,9 @@ func (w *Writer) leaveWriters() (synced func()) {
 }
 
 // stage creates a staged file.
-func stage(fsys vfs.FS, staged, final, partition string, expectedBytes int64) (vfs.File, error) {
+func stage(fsys vfs.FS, staged, final, partition, original string, expectedBytes int64) (vfs.File, error) {
 	if s, ok := fsys.(Stager); ok {
-		return s.Stage(staged, final, partition, expectedBytes)
+		return s.Stage(staged, final, partition, original, expectedBytes)
 	}
 	return fsys.CreateNew(staged)
 }

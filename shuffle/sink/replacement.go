@@ -16,10 +16,10 @@ import (
 
 // Old describes a file that a Replacement takes the place of.
 type Old struct {
-	// RelPath is that of model.SplitChunk, and Number the place of the file in its split.
-	RelPath string
-	Number  int
-	Bytes   int64
+	// Path and RelPath are those of model.SplitChunk, and Number is the place of the file in its split.
+	Path, RelPath string
+	Number        int
+	Bytes         int64
 	// Schema, KeyValue and Codec are those of the new file. OtherCodec reports that the old file has another codec.
 	Schema     *schema.Schema
 	KeyValue   metadata.KeyValueMetadata
@@ -63,10 +63,12 @@ func (w *Writer) Replace(old Old) (_ *Replacement, err error) {
 	if r.file, err = w.create(w.names.replacing(&old), directoryOf(old.RelPath)); err != nil {
 		return nil, err
 	}
+	r.file.original = old.Path
 	r.file.expected.Store(old.Bytes)
 	r.file.footer = footer{common: r.footers, sorted: fileSorting{columns: old.Sorting}}
 	if r.table != nil {
-		r.file.metrics = r.table.metrics(model.FileMetrics{Partition: directoryOf(old.RelPath), Rewritten: true})
+		r.file.metrics = r.table.metrics(model.FileMetrics{Partition: directoryOf(old.RelPath), Rewritten: true,
+			Original: old.Path})
 	}
 	return r, nil
 }

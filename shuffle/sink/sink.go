@@ -192,7 +192,7 @@ func newWriter(c Config) *Writer {
 	w.names.input = c.Input
 	w.backlog.written.L = &w.backlog.mu
 	if _, inBucket := c.FS.(Stager); w.names.own != nil && !inBucket {
-		w.place = &inPlace{fs: c.FS}
+		w.place = &inPlace{fs: c.FS, private: c.Conf.ToTable.Private}
 	}
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()
 	w.writers = make(chan struct{}, cmp.Or(c.Conf.Spec.WritersPerTask, max(c.Threads, 1)+model.DefaultWritersPerTask))

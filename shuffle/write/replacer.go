@@ -66,8 +66,9 @@ func (r *rewrite) newReplacer(c Config, crew *parallel.Crew, old *files.Old, num
 		d.categories = keptCategories(old.File.File)
 	}
 	sorting, bloom := d.layout()
-	d.file, err = r.w.Replace(sink.Old{RelPath: old.Chunk.RelPath, Number: number, Schema: d.out, KeyValue: d.keyValue,
-		Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom, Bytes: old.Chunk.FileSize})
+	d.file, err = r.w.Replace(sink.Old{Path: old.Chunk.Path, RelPath: old.Chunk.RelPath, Number: number, Schema: d.out,
+		KeyValue: d.keyValue, Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom,
+		Bytes: old.Chunk.FileSize})
 	return d, err
 }
 

@@ -44,7 +44,7 @@ func (s *Store) Head(ctx context.Context, key string) (storage.Info, error) {
 	}
 	return storage.Info{Key: key, Size: aws.ToInt64(out.ContentLength), ETag: trim(out.ETag),
 		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName], KMSKey: aws.ToString(out.SSEKMSKeyId),
-		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice}, nil
+		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice, HasTags: aws.ToInt32(out.TagCount) > 0}, nil
 }
 
 // Get implements storage.Backend.
@@ -63,7 +63,7 @@ func (s *Store) Get(ctx context.Context, key string, r storage.Range,
 	}
 	info := storage.Info{Key: key, Size: aws.ToInt64(out.ContentLength), ETag: trim(out.ETag),
 		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName], KMSKey: aws.ToString(out.SSEKMSKeyId),
-		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice}
+		KMSTwice: out.ServerSideEncryption == model.ByKMSTwice, HasTags: aws.ToInt32(out.TagCount) > 0}
 	if info.Size, err = request.ObjectSize(r, aws.ToString(out.ContentRange), info.Size); err != nil {
 		return nil, storage.Info{}, errors.Join(err, out.Body.Close())
 	}

@@ -89,12 +89,22 @@ func (s *Store) CreateUpload(ctx context.Context, key, token string) (string, er
 		return "", err
 	}
 	in.ServerSideEncryption, in.SSEKMSKeyId = headersOf(rule)
+	if tags := storage.NewTags(ctx); tags != "" {
+		in.Tagging = aws.String(string(tags))
+	}
 	if s.checksums {
 		in.ChecksumAlgorithm = types.ChecksumAlgorithmCrc32c
 	}
 	out, err := s.api().CreateMultipartUpload(ctx, in)
+	if err = s.fail(err); in.Tagging != nil {
+		rights := "s3:PutObject and s3:PutObjectTagging"
+		if rule.Key != "" {
+			rights += ", and kms:GenerateDataKey for " + rule.Key
+		}
+		err = adviseOnTags(err, rights)
+	}
 	if err != nil {
-		return "", adviseOnEncryption(s.fail(err), rule)
+		return "", adviseOnEncryption(err, rule)
 	}
 	return aws.ToString(out.UploadId), nil
 }

@@ -139,7 +139,7 @@ func makeRun(fsys vfs.FS, temp, name string) (*run, error) {
 		return nil, err
 	}
 	dir := filepath.Join(temp, name)
-	if err := fsys.Mkdir(dir); err != nil {
+	if err := fsys.MkdirPrivate(dir); err != nil { // the rows of any job can come here
 		return nil, err
 	}
 	// The file gets its name only when it is locked. Before that, another job would take the directory for a dead one.

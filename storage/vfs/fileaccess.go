@@ -1,12 +1,13 @@
 package vfs
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // Access states who may use a file: its owner, group, mode, ACL and extended attributes. It is never changed.
@@ -16,133 +17,168 @@ type Access struct {
 	anyOwner, anyGroup bool
 }
 
-// The bits that let the group and all other users read a file.
-const (
-	groupReads  = 0o040
-	othersRead  = 0o004
-	anyoneReads = 0o444
-)
+// anyoneReads are the bits of a mode that let the owner, the group and all other users read a file.
+const anyoneReads = 0o444
+
+// Owner returns the id of the owner. ok is false for the result of Narrowest if its files have had several.
+func (a Access) Owner() (uid uint32, ok bool) { return a.uid, !a.anyOwner }
+
+// IsPublic reports whether every user can read a file.
+func (a Access) IsPublic() bool {
+	return a.mode&anyoneReads == anyoneReads && a.attrs[aclAccess] == "" && a.otherACL() == ""
+}
 
 // Readers returns a text that is equal for two files if the same users can read them. It ignores what often differs
-// between the writers of one dataset: the right to write, and the owner of a file that its group can read.
-func (a Access) Readers() string {
-	owner, group := fmt.Sprint(a.uid), fmt.Sprint(a.gid)
-	if a.mode&groupReads != 0 {
-		owner = ""
+// between the writers of one dataset: the right to write, and the owner of a file that a group can read. writers, which
+// may be nil, are the owners of the other files. They are ignored in the same way, because a former owner gets an
+// entry.
+func (a Access) Readers(writers map[uint32]bool) string {
+	r := a.rights().forAnyGroup(a.gid).ofReaders()
+	isShared, isOpen := r.most() != 0, r.least() != 0
+	if !isShared {
+		r.users[a.uid] = allRights
 	}
-	if ignoresGroup := (a.mode&groupReads != 0) == (a.mode&othersRead != 0); ignoresGroup && a.attrs[aclAccess] == "" {
-		group = ""
-	}
+	maps.DeleteFunc(r.users, func(uid, may uint32) bool {
+		if may == 0 {
+			return !isShared
+		}
+		return isOpen || (isShared && writers[uid])
+	})
+	maps.DeleteFunc(r.groups, func(_, may uint32) bool { return isOpen || may|r.other == 0 })
 	_, level, _ := strings.Cut(a.attrs[label], ":") // its first field is the user who has created the file
-	return fmt.Sprintf("%o %s:%s %q %q %q", a.mode&anyoneReads, owner, group, a.attrs[aclAccess], a.otherACL(), level)
+	return fmt.Sprintf("%v %v %o %q %q", r.users, r.groups, r.other, a.otherACL(), level)
 }
 
 // otherACL returns an ACL whose entries cannot be compared, as those of NFSv4 and macOS.
 func (a access) otherACL() string { return a.attrs[aclNFS] + a.fixed }
 
+func (a access) hasACL() bool { return a.attrs[aclAccess] != "" }
+
 // Narrowest returns the access for a file with the rows of two files. It gives nobody a right that one of them denies,
-// except the owner of the new file.
+// except the owner of the new file. It has an ACL only if one of them has.
 func (a Access) Narrowest(b Access) Access {
 	if a.equal(b.access) && !b.anyOwner && !b.anyGroup {
 		return a
 	}
-	if a.isPublic() && !b.isPublic() {
+	if a.IsPublic() && !b.IsPublic() {
 		a = a.ownedLike(b)
-	} else if b.isPublic() && !a.isPublic() {
+	} else if b.IsPublic() && !a.IsPublic() {
 		b = b.ownedLike(a)
 	}
+	hasACL := a.hasACL() || b.hasACL()
 	if a.anyGroup || b.anyGroup || a.gid != b.gid {
 		a, b = a.withoutGroup(), b.withoutGroup()
 	}
-	if a.attrs[aclAccess] != b.attrs[aclAccess] {
-		a, b = a.withoutACL(), b.withoutACL()
+	if a.anyOwner || b.anyOwner || a.uid != b.uid {
+		a, b = a.withoutOwner(hasACL), b.withoutOwner(hasACL)
 	}
-	a.anyOwner = a.anyOwner || b.anyOwner || a.uid != b.uid
-	a.mode &= b.mode
+	r := a.rights().shared(b.rights())
+	if !hasACL {
+		r = r.withoutNames()
+	}
 	if a.otherACL() != b.otherACL() {
-		a.mode &^= 0o077
+		r = rights{owner: r.owner}
 	}
-	a.attrs = maps.Clone(a.attrs)
-	maps.DeleteFunc(a.attrs, func(name, value string) bool { return b.attrs[name] != value })
+	a.mode &= b.mode | 0o777
+	a = a.with(r)
+	maps.DeleteFunc(a.attrs, func(name, value string) bool { return name != aclAccess && b.attrs[name] != value })
 	return a
 }
 
-// isPublic reports whether every user can read a file.
-func (a Access) isPublic() bool {
-	return a.mode&anyoneReads == anyoneReads && a.attrs[aclAccess] == "" && a.otherACL() == ""
+// InPlaceOf is Narrowest for a new file that has other rows than the old one. An ACL of NFSv4 changes with the mode, so
+// Narrowest would leave only the owner, although the new file can simply have the ACL of the old one.
+func (a Access) InPlaceOf(old Access) Access {
+	if a.otherACL() != old.otherACL() && old.mode&anyoneReads&^a.mode == 0 {
+		return old
+	}
+	narrow := a.Narrowest(old)
+	if narrow.uid == a.uid && narrow.gid == a.gid && narrow.rights().equal(a.rights()) {
+		return a // with its attributes, and with the entries that its mask hides
+	}
+	return narrow
+}
+
+// Concealing returns the access of a directory without the users who cannot read some rows. changed is false if it has
+// no such users. The directory keeps its owner, its group and what its files inherit.
+func (a Access) Concealing(rows Access) (_ Access, changed bool) {
+	if rows.IsPublic() {
+		return a, false
+	}
+	// A directory that others may write to can need entries to keep them, although it has had none.
+	mayHaveACL := a.hasACL() || rows.hasACL() || a.mode&0o022 != 0
+	if rows.anyGroup || rows.gid != a.gid {
+		rows = rows.withoutGroup()
+	}
+	if rows.uid != a.uid {
+		rows = rows.withoutOwner(mayHaveACL)
+	}
+	readers := rows.rights().ofReaders()
+	if may, ok := readers.groups[a.gid]; ok {
+		readers.group |= may
+		delete(readers.groups, a.gid)
+	}
+	r := a.rights().shared(readers)
+	if !mayHaveACL {
+		r = r.withoutNames()
+	}
+	return a.with(r), !r.equal(a.rights())
 }
 
 // ownedLike returns the access of a public file with the owner and group of another one. Their users could read both
 // files, so they must be able to read the new one.
 func (a Access) ownedLike(b Access) Access {
 	if a.anyGroup || a.gid != b.gid {
-		a = a.withoutGroup()
+		a = a.withoutGroup().withoutACL()
 	}
 	a.uid, a.gid, a.anyOwner, a.anyGroup = b.uid, b.gid, b.anyOwner, b.anyGroup
 	return a
 }
 
-// withoutGroup returns an access that is safe with any group: its members and all others get what both have had.
+// withoutGroup returns an access that is safe with any group. The former group keeps its rights through the ACL.
 func (a Access) withoutGroup() Access {
-	a = a.withoutACL()
-	common := a.mode >> 3 & a.mode & 0o7
-	a.mode = a.mode&^0o077 | common<<3 | common
+	if !a.anyGroup {
+		a = a.with(a.rights().forAnyGroup(a.gid))
+	}
+	a.mode &^= unix.S_ISGID
 	a.anyGroup = true
 	return a
 }
 
-// The form of a POSIX ACL in its attribute; see <linux/posix_acl_xattr.h>.
-const (
-	posixHeadBytes  = 4
-	posixEntryBytes = 8 // a tag and the rights, each with 2 bytes, and an id
-	tagNamedUser    = 0x02
-	tagOwningGroup  = 0x04
-	tagNamedGroup   = 0x08
-)
-
-// withoutACL returns an access without a POSIX ACL. An entry can deny what the group or all others may do, so these get
-// no more than any entry gives.
-func (a Access) withoutACL() Access {
-	acl := []byte(a.attrs[aclAccess])
-	mask := a.mode >> 3 & 0o7 // with an ACL, the bits of the group limit its entries
-	for at := posixHeadBytes; at+posixEntryBytes <= len(acl); at += posixEntryBytes {
-		denied := ^(uint32(binary.LittleEndian.Uint16(acl[at+2:])) & mask) & 0o7
-		switch binary.LittleEndian.Uint16(acl[at:]) {
-		case tagOwningGroup:
-			a.mode &^= denied << 3
-		case tagNamedUser, tagNamedGroup:
-			a.mode &^= denied<<3 | denied
-		}
+// withoutOwner returns an access for any owner. With withEntry the former owner keeps its rights through the ACL.
+func (a Access) withoutOwner(withEntry bool) Access {
+	if withEntry && !a.anyOwner {
+		a = a.with(a.rights().forAnyOwner(a.uid))
 	}
-	a.attrs = maps.Clone(a.attrs)
-	delete(a.attrs, aclAccess)
+	a.anyOwner = true
 	return a
 }
+
+func (a Access) withoutACL() Access { return a.with(a.rights().withoutNames()) }
 
 func (osFS) Access(name string) (Access, error) {
 	a, err := accessOf(name)
 	return Access{access: a}, err
 }
 
-// SetAccess gives up one part after the other: the owner, the attributes that are no ACL, and the group.
+// SetAccess gives up one part after the other: the owner, the attributes that are no ACL, the group, and the ACL.
 func (o osFS) SetAccess(name string, a Access) error {
 	have, err := accessOf(name)
 	if err != nil {
 		return err
 	}
-	owned := a
-	owned.anyOwner = true
-	plain := owned
-	plain.attrs = maps.Clone(have.attrs)
-	delete(plain.attrs, aclAccess)
-	if acl, ok := a.attrs[aclAccess]; ok && plain.attrs != nil {
-		plain.attrs[aclAccess] = acl
-	}
+	owned := a.withoutOwner(a.hasACL() && a.uid != have.uid)
+	r := owned.rights()
 	if a.otherACL() != have.otherACL() {
-		plain.mode &^= 0o077
+		r = rights{owner: r.owner}
 	}
-	plain.fixed = have.fixed
-	for _, want := range []Access{a, owned, plain, plain.withoutACL(), plain.withoutGroup()} {
+	plain := owned
+	plain.attrs, plain.fixed = have.attrs, have.fixed
+	plain = plain.with(r)
+	tries := []Access{a, owned, plain}
+	if a.hasACL() {
+		tries = append(tries, plain.withoutGroup())
+	}
+	for _, want := range append(tries, plain.withoutACL(), plain.withoutGroup().withoutACL()) {
 		if err = o.setAccess(name, want.on(have)); !errors.Is(err, fs.ErrPermission) {
 			break
 		}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/sluice-engine/sluice/dataset/encryption"
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -29,7 +29,7 @@ type Files struct {
 	targetBytes int64
 	// inPlace is model.JobConf.WritesInPlace.
 	inPlace bool
-	keys    *encryption.Finder
+	finder  *protection.Finder
 
 	// waiting limits the finished files whose uploads are in progress; see Reserve.
 	waiting *semaphore.Weighted
@@ -49,7 +49,7 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 	f := &Files{FS: below, ctx: ctx, place: p, staged: map[string]*upload{}, inPlace: conf.WritesInPlace(),
 		waiting: semaphore.NewWeighted(int64(p.bucket.Config().MaxInFlight)),
 		opt:     storage.StageOptions{Buffers: buffers}, targetBytes: conf.TargetFileBytes}
-	f.keys = encryption.NewFinder(p.bucket, &conf)
+	f.finder = protection.NewFinder(p.bucket, &conf)
 	if to := conf.ToTable; to != nil {
 		f.ctx = storage.WithOptionalCleanup(ctx) // the cleanup of the job reports what an attempt may not remove
 		if to.Tag != "" {
@@ -75,11 +75,14 @@ func (f *Files) Reserve() (release func(), ok bool) {
 }
 
 // Stage implements sink.Stager.
-func (f *Files) Stage(staged, final, partition string, expectedBytes int64) (vfs.File, error) {
+func (f *Files) Stage(staged, final, partition, original string, expectedBytes int64) (vfs.File, error) {
 	opt := f.opt
 	opt.PartBytes = opt.Buffers.PartBytes(expectedBytes, f.targetBytes)
 	// Other files wait for the same answers, so the end of this upload must not cancel the requests.
-	opt.Encryption = func(context.Context) (model.Encryption, error) { return f.keys.For(f.ctx, partition, final) }
+	opt.Protection = func(context.Context) (model.Encryption, storage.Tags, error) {
+		v, err := f.finder.For(f.ctx, partition, final, original)
+		return v.Key, v.Tags, err
+	}
 	up, err := f.place.bucket.Stage(f.ctx, f.place.prefix+final, opt)
 	if err != nil {
 		return nil, err
@@ -95,6 +98,15 @@ func (f *Files) Stage(staged, final, partition string, expectedBytes int64) (vfs
 	defer f.mu.Unlock()
 	f.staged[staged] = u
 	return u, nil
+}
+
+// KeyNote returns the text of a note if a new partition has got another key than the default of the bucket, or "".
+func (f *Files) KeyNote() string {
+	key := f.finder.Lent()
+	if key.Key == "" {
+		return ""
+	}
+	return protection.NoteOnDefault(f.ctx, f.place.bucket, f.place.stage(), key)
 }
 
 // Upload implements sink.Stager. It returns the information that Publisher needs to complete the file.

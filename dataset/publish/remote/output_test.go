@@ -162,7 +162,7 @@ func (j *job) stage(names ...string) {
 	var manifest bytes.Buffer
 	for i, name := range names {
 		staged := fmt.Sprintf("%s/attempt-%d.tmp", j.args.Conf.StagingDir, i)
-		f, err := files.Stage(staged, name, "", 0)
+		f, err := files.Stage(staged, name, "", "", 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -113,7 +113,7 @@ func TestDocumentedRightsSuffice(t *testing.T) {
 		t.Fatal(err)
 	}
 	staged := path.Join(p.StagingDir, "0.tmp")
-	f, err := files.Stage(staged, "type=a/uuid.parquet", "type=a", 0)
+	f, err := files.Stage(staged, "type=a/uuid.parquet", "type=a", "", 0)
 	if err == nil {
 		_, err = f.Write([]byte("rows"))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -42,7 +43,7 @@ type Claim struct {
 // Prepared has the fields of model.JobConf that a claim determines.
 type Prepared struct {
 	Record, StagingDir, ShareToken, Tag string
-	Staged                              bool
+	Staged, Private                     bool
 }
 
 // Prepare writes the record of a job to the Home of a table, and prepares its staging. The claim closes the table.
@@ -78,6 +79,9 @@ func (c *Claim) prepare(ctx context.Context, p *Plan) (r Prepared, err error) {
 	r = Prepared{Record: c.at(""), StagingDir: staged.Dir(), Tag: p.Tag, Staged: p.createsDelta()}
 	if storage.IsURL(p.DataDir) {
 		return r, nil
+	}
+	if r.Private, err = protection.Conceal(ctx, c.store.FS, r.StagingDir, p.Paths()); err != nil {
+		return r, err
 	}
 	r.ShareToken = uuid.NewString()
 	return r, vfs.ReplaceFile(c.store.FS, filepath.Join(r.StagingDir, model.ShareTokenFile), []byte(r.ShareToken))

@@ -85,7 +85,7 @@ func (p Publisher) publish(ctx context.Context, step commit.Step,
 		if err := p.place(ctx, plan, now.files); err != nil {
 			return res, err
 		}
-		return res, p.keepAccess(ctx, plan, a, now.files.Added)
+		return res, p.keepAccess(ctx, plan, a, now.files)
 	case commit.Check:
 		if err := p.requireFiles(ctx, now.files.Added); err != nil {
 			return res, err
@@ -148,7 +148,7 @@ func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.Ma
 	if err != nil {
 		return nil, err
 	}
-	var files newFiles
+	files := newFiles{Originals: map[string]string{}}
 	if files.Staged, err = staged.Files(ctx, manifests); err != nil {
 		return nil, err
 	}
@@ -158,6 +158,9 @@ func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.Ma
 			return nil, err
 		}
 		files.Added = append(files.Added, added)
+		if f := &files.Staged[i]; len(plan.Sources) > 0 && f.Table.Original != "" {
+			files.Originals[f.Final] = f.Table.Original
+		}
 		files.Staged[i].Table = nil // Added has it
 	}
 	if err := plan.CheckStrays(files.Added); err != nil {

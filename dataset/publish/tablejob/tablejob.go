@@ -27,6 +27,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
@@ -47,8 +48,8 @@ type Plan struct {
 	// Replacement, which is stored without its files, and Old are set by Replace. Plans up to 0.5.0 lack them.
 	Replacement layout.Replacement  `json:"replacement,omitzero"`
 	Old         []removal.Partition `json:"old,omitempty"`
-	// Sources are the files on a disk whose rows the job writes again, by their partitions. SetSources sets them.
-	Sources map[string][]string `json:"sources,omitempty"`
+	// Replaced has the files on a disk that the job removes. SetReplaced sets it. Plans up to 0.10.0 lack Dropped.
+	protection.Replaced
 	// Tag is that of model.TableWriting; "" in a plan of 0.4.0.
 	Tag string `json:"tag,omitempty"`
 	// Encryption also applies to the files that another process adds to the record.
@@ -85,6 +86,8 @@ func (p *Plan) createsDelta() bool { return p.Table.Format == model.TableDelta &
 type newFiles struct {
 	Added  []table.NewFile    `json:"added"`
 	Staged []model.StagedFile `json:"staged"`
+	// Originals has model.FileMetrics.Original for the files on a disk, by their final names.
+	Originals map[string]string `json:"originals,omitempty"`
 }
 
 // The parts of the names in a record. They have no dots: see Home.

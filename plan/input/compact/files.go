@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/inspect"
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -45,9 +46,9 @@ type file struct {
 	// their index holds.
 	categories category.Columns
 	unchecked  bool
-	suspect    bool   // it may have late codes
-	checked    bool   // all its pages have been read
-	readers    string // see readersOf
+	suspect    bool             // it may have late codes
+	checked    bool             // all its pages have been read
+	protection *protection.File // see protectionOf
 }
 
 // has reports whether the file has a leaf with a dotted path.
@@ -68,7 +69,11 @@ func (s *Selection) read(ctx context.Context, fsys vfs.FS, job *compiled.Job, fo
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(found), func(i int) error {
 		f := &s.files[i]
 		f.found = found[i]
-		return f.keepDamage(f.read(fsys, job, &chunks))
+		if err := f.read(fsys, job, &chunks); err != nil {
+			return f.keepDamage(err)
+		}
+		f.protection = protectionOf(fsys, job, f.found.Path, f.found.ModTime)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -85,7 +90,6 @@ func (f *file) read(fsys vfs.FS, job *compiled.Job, chunks *atomic.Int64) (err e
 	}
 	defer func() { err = errors.Join(err, footer.Close()) }()
 	f.layout = scope.FileOf(footer, f.found)
-	f.readers = readersOf(fsys, f.found.Path)
 	f.schema = footer.Schema()
 	f.keyValue = footer.KeyValue()
 	f.record = recordOf(footer, f.schema, func(leaf int) int { return leaf })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/table/source"
@@ -35,7 +36,7 @@ type tableFile struct {
 	deletes       deleteState
 	lateCodes     bool // known only with --unify
 	bounds        []clustering.Bounds
-	readers       string // see readersOf; "" until it is needed
+	protection    *protection.File // nil until the file is opened
 }
 
 // openedFile is what the footer of a tableFile reports.
@@ -181,7 +182,9 @@ func (c *chooser) open(ctx context.Context, indexes []int) error {
 		if c.chunks.Add(int64(footer.NumRowGroups()*footer.Schema().NumColumns())) <= maxKeptOfTable {
 			o.footer = footer
 		}
-		return footer.Close()
+		err = footer.Close()
+		f.protection = c.protectionOf(fsys, f)
+		return err
 	})
 }
 

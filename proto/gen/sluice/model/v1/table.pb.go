@@ -710,6 +710,8 @@ type TableWriting struct {
 	Tag string `protobuf:"bytes,1700,opt,name=tag" json:"tag,omitempty"`
 	// Attempts stage their files although there is a tag, inside the table.
 	Staged bool `protobuf:"varint,1701,opt,name=staged" json:"staged,omitempty"`
+	// Attempts create the files on a disk for their owner only.
+	Private bool `protobuf:"varint,210,opt,name=private" json:"private,omitempty"`
 	// Set if the paths of the files begin with a hash.
 	Hashed        *HashedPaths `protobuf:"bytes,1702,opt,name=hashed" json:"hashed,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -847,6 +849,13 @@ func (x *TableWriting) GetTag() string {
 func (x *TableWriting) GetStaged() bool {
 	if x != nil {
 		return x.Staged
+	}
+	return false
+}
+
+func (x *TableWriting) GetPrivate() bool {
+	if x != nil {
+		return x.Private
 	}
 	return false
 }
@@ -1114,7 +1123,7 @@ func (x *Encryption) GetInherited() bool {
 	return false
 }
 
-// KeptKeys specifies how new data files get the encryption keys of stored ones.
+// KeptKeys specifies how new data files get the encryption keys and tags of stored ones.
 type KeptKeys struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The keys of the files that the job writes again. Their dir is the part of a partition's path that by selects.
@@ -1124,7 +1133,13 @@ type KeptKeys struct {
 	// Whether the whole path determines it instead.
 	WholePath bool `protobuf:"varint,3,opt,name=whole_path,json=wholePath" json:"whole_path,omitempty"`
 	// The URL of the dataset in which tasks look up the keys of other partitions; empty if these get none.
-	Search        string `protobuf:"bytes,4,opt,name=search" json:"search,omitempty"`
+	Search string `protobuf:"bytes,4,opt,name=search" json:"search,omitempty"`
+	// The partitions with other tags than other_tags.
+	Tags []*KeptTags `protobuf:"bytes,210,rep,name=tags" json:"tags,omitempty"`
+	// The tags of all other new files, as the query of a URL.
+	OtherTags string `protobuf:"bytes,211,opt,name=other_tags,json=otherTags" json:"other_tags,omitempty"`
+	// Whether tasks look up the tags of the partitions that they replace.
+	SearchesTags  bool `protobuf:"varint,212,opt,name=searches_tags,json=searchesTags" json:"searches_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1187,6 +1202,82 @@ func (x *KeptKeys) GetSearch() string {
 	return ""
 }
 
+func (x *KeptKeys) GetTags() []*KeptTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *KeptKeys) GetOtherTags() string {
+	if x != nil {
+		return x.OtherTags
+	}
+	return ""
+}
+
+func (x *KeptKeys) GetSearchesTags() bool {
+	if x != nil {
+		return x.SearchesTags
+	}
+	return false
+}
+
+// KeptTags are the tags for the new files of a partition.
+type KeptTags struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The part of the partition's path that KeptKeys.by selects.
+	Dir string `protobuf:"bytes,1,opt,name=dir" json:"dir,omitempty"`
+	// The tags, as the query of a URL.
+	Tags          string `protobuf:"bytes,2,opt,name=tags" json:"tags,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptTags) Reset() {
+	*x = KeptTags{}
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptTags) ProtoMessage() {}
+
+func (x *KeptTags) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptTags.ProtoReflect.Descriptor instead.
+func (*KeptTags) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *KeptTags) GetDir() string {
+	if x != nil {
+		return x.Dir
+	}
+	return ""
+}
+
+func (x *KeptTags) GetTags() string {
+	if x != nil {
+		return x.Tags
+	}
+	return ""
+}
+
 // MetricsMode selects what a table records about a leaf of each file.
 type MetricsMode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1202,7 +1293,7 @@ type MetricsMode struct {
 
 func (x *MetricsMode) Reset() {
 	*x = MetricsMode{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1305,7 @@ func (x *MetricsMode) String() string {
 func (*MetricsMode) ProtoMessage() {}
 
 func (x *MetricsMode) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1318,7 @@ func (x *MetricsMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsMode.ProtoReflect.Descriptor instead.
 func (*MetricsMode) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MetricsMode) GetCounts() bool {
@@ -1264,7 +1355,7 @@ type LeafDefault struct {
 
 func (x *LeafDefault) Reset() {
 	*x = LeafDefault{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1367,7 @@ func (x *LeafDefault) String() string {
 func (*LeafDefault) ProtoMessage() {}
 
 func (x *LeafDefault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1380,7 @@ func (x *LeafDefault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafDefault.ProtoReflect.Descriptor instead.
 func (*LeafDefault) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LeafDefault) GetLeaf() int64 {
@@ -1319,7 +1410,7 @@ type SortOrder struct {
 
 func (x *SortOrder) Reset() {
 	*x = SortOrder{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1331,7 +1422,7 @@ func (x *SortOrder) String() string {
 func (*SortOrder) ProtoMessage() {}
 
 func (x *SortOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1344,7 +1435,7 @@ func (x *SortOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortOrder.ProtoReflect.Descriptor instead.
 func (*SortOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SortOrder) GetDescending() bool {
@@ -1376,7 +1467,7 @@ type PartitionField struct {
 
 func (x *PartitionField) Reset() {
 	*x = PartitionField{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1479,7 @@ func (x *PartitionField) String() string {
 func (*PartitionField) ProtoMessage() {}
 
 func (x *PartitionField) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1492,7 @@ func (x *PartitionField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionField.ProtoReflect.Descriptor instead.
 func (*PartitionField) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PartitionField) GetSource() []string {
@@ -1462,7 +1553,7 @@ type TableReceipt struct {
 
 func (x *TableReceipt) Reset() {
 	*x = TableReceipt{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1565,7 @@ func (x *TableReceipt) String() string {
 func (*TableReceipt) ProtoMessage() {}
 
 func (x *TableReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1578,7 @@ func (x *TableReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableReceipt.ProtoReflect.Descriptor instead.
 func (*TableReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TableReceipt) GetFormat() string {
@@ -1644,7 +1735,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xb1\x05\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xcc\x05\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1667,7 +1758,8 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"encryption\x18\x90\r \x03(\v2\x1b.sluice.model.v1.EncryptionR\n" +
 	"encryption\x12\x11\n" +
 	"\x03tag\x18\xa4\r \x01(\tR\x03tag\x12\x17\n" +
-	"\x06staged\x18\xa5\r \x01(\bR\x06staged\x125\n" +
+	"\x06staged\x18\xa5\r \x01(\bR\x06staged\x12\x19\n" +
+	"\aprivate\x18\xd2\x01 \x01(\bR\aprivate\x125\n" +
 	"\x06hashed\x18\xa6\r \x01(\v2\x1c.sluice.model.v1.HashedPathsR\x06hashedJ\x06\b\xc8\x06\x10\xc9\x06R\vnanoseconds\"G\n" +
 	"\vHashedPaths\x12\x18\n" +
 	"\acontext\x18\x01 \x01(\tR\acontext\x12\x1e\n" +
@@ -1688,7 +1780,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\tR\x03key\x12\x1d\n" +
-	"\tinherited\x18\x8a\x01 \x01(\bR\tinherited\"\x8e\x01\n" +
+	"\tinherited\x18\x8a\x01 \x01(\bR\tinherited\"\x84\x02\n" +
 	"\bKeptKeys\x12;\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\n" +
@@ -1696,7 +1788,14 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x02by\x18\x02 \x03(\tR\x02by\x12\x1d\n" +
 	"\n" +
 	"whole_path\x18\x03 \x01(\bR\twholePath\x12\x16\n" +
-	"\x06search\x18\x04 \x01(\tR\x06search\"U\n" +
+	"\x06search\x18\x04 \x01(\tR\x06search\x12.\n" +
+	"\x04tags\x18\xd2\x01 \x03(\v2\x19.sluice.model.v1.KeptTagsR\x04tags\x12\x1e\n" +
+	"\n" +
+	"other_tags\x18\xd3\x01 \x01(\tR\totherTags\x12$\n" +
+	"\rsearches_tags\x18\xd4\x01 \x01(\bR\fsearchesTags\"0\n" +
+	"\bKeptTags\x12\x10\n" +
+	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x12\n" +
+	"\x04tags\x18\x02 \x01(\tR\x04tags\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +
@@ -1745,7 +1844,7 @@ func file_sluice_model_v1_table_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_table_proto_rawDescData
 }
 
-var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*TableReading)(nil),   // 0: sluice.model.v1.TableReading
 	(*TableColumns)(nil),   // 1: sluice.model.v1.TableColumns
@@ -1761,11 +1860,12 @@ var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*LeafLength)(nil),     // 11: sluice.model.v1.LeafLength
 	(*Encryption)(nil),     // 12: sluice.model.v1.Encryption
 	(*KeptKeys)(nil),       // 13: sluice.model.v1.KeptKeys
-	(*MetricsMode)(nil),    // 14: sluice.model.v1.MetricsMode
-	(*LeafDefault)(nil),    // 15: sluice.model.v1.LeafDefault
-	(*SortOrder)(nil),      // 16: sluice.model.v1.SortOrder
-	(*PartitionField)(nil), // 17: sluice.model.v1.PartitionField
-	(*TableReceipt)(nil),   // 18: sluice.model.v1.TableReceipt
+	(*KeptTags)(nil),       // 14: sluice.model.v1.KeptTags
+	(*MetricsMode)(nil),    // 15: sluice.model.v1.MetricsMode
+	(*LeafDefault)(nil),    // 16: sluice.model.v1.LeafDefault
+	(*SortOrder)(nil),      // 17: sluice.model.v1.SortOrder
+	(*PartitionField)(nil), // 18: sluice.model.v1.PartitionField
+	(*TableReceipt)(nil),   // 19: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.TableReading.columns:type_name -> sluice.model.v1.TableColumns
@@ -1776,18 +1876,19 @@ var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	4,  // 5: sluice.model.v1.TableFile.constants:type_name -> sluice.model.v1.TableConstant
 	5,  // 6: sluice.model.v1.TableFile.positions:type_name -> sluice.model.v1.DeleteFile
 	6,  // 7: sluice.model.v1.TableFile.vector:type_name -> sluice.model.v1.DeletionVector
-	14, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
-	15, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
+	15, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
+	16, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
 	11, // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
 	10, // 11: sluice.model.v1.TableWriting.bloom_filters:type_name -> sluice.model.v1.LeafBloom
 	12, // 12: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
 	9,  // 13: sluice.model.v1.TableWriting.hashed:type_name -> sluice.model.v1.HashedPaths
 	12, // 14: sluice.model.v1.KeptKeys.partitions:type_name -> sluice.model.v1.Encryption
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	14, // 15: sluice.model.v1.KeptKeys.tags:type_name -> sluice.model.v1.KeptTags
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_table_proto_init() }
@@ -1801,7 +1902,7 @@ func file_sluice_model_v1_table_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_table_proto_rawDesc), len(file_sluice_model_v1_table_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

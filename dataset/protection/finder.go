@@ -1,4 +1,4 @@
-package encryption
+package protection
 
 import (
 	"cmp"
@@ -6,9 +6,9 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -19,36 +19,100 @@ const (
 	maxSampled = 16 // partitions that stand for all
 )
 
-// Finder returns the keys for the new files of an attempt. It may be used concurrently.
+// Finder returns the protection of the new objects of an attempt. It may be used concurrently.
 type Finder struct {
+	bucket *storage.Bucket
+	out    storage.URL
 	kept   *model.KeptKeys
 	stored *stored // nil if the job searches nothing
 	// above is the path of the output below the dataset, if the output is a partition.
 	above string
 	// inTable states that directories also have the files of earlier snapshots, and hashed that they show no partitions.
 	inTable, hashed bool
+	// hasKey states that the user or the table has chosen the key of all files.
+	hasKey bool
+	// byName states that a new file can replace an object with its name.
+	byName bool
+	// lent is a key that a new partition has got from others.
+	lent atomic.Pointer[model.Encryption]
 }
 
 // NewFinder returns the Finder for an output in a bucket.
 func NewFinder(b *storage.Bucket, conf *model.JobConf) *Finder {
-	f := &Finder{kept: cmp.Or(conf.KeptKeys, &model.KeptKeys{}), inTable: conf.ToTable != nil}
+	f := &Finder{bucket: b, kept: cmp.Or(conf.KeptKeys, &model.KeptKeys{}), inTable: conf.ToTable != nil,
+		hasKey: len(conf.Encryption()) > 0}
+	f.out, _ = storage.FromPath(conf.Out)
 	f.hashed = f.inTable && conf.ToTable.Hashed != nil
 	if root, ok := storage.FromPath(f.kept.Search); ok {
-		out, _ := storage.FromPath(conf.Out)
-		f.stored, f.above = &stored{bucket: b, root: root}, strings.Trim(strings.TrimPrefix(out.Key, root.Key), "/")
+		f.stored, f.above = &stored{bucket: b, root: root}, strings.Trim(strings.TrimPrefix(f.out.Key, root.Key), "/")
 	}
 	return f
 }
 
-// For returns the key for a new file, or zero. file is its path below the output. partition matters only in a table,
-// whose directories can have other names.
-func (f *Finder) For(ctx context.Context, partition, file string) (model.Encryption, error) {
+// For returns the protection of a new file, whose path below the output is file. partition matters only in a table,
+// whose directories can have other names. original is the object that the file is a new version of, or "".
+func (f *Finder) For(ctx context.Context, partition, file, original string) (v Value, err error) {
 	dir := path.Dir(file)
 	if !f.inTable {
 		partition = dir
 	} else if f.hashed {
 		dir = partition
 	}
+	v, hasTags, err := f.ofPredecessor(ctx, file, original)
+	if err == nil && !hasTags {
+		v.Tags, err = f.tagsOf(ctx, partition, dir)
+	}
+	switch {
+	case f.hasKey:
+		v.Key = model.Encryption{}
+	case err == nil && v.Key.Key == "":
+		v.Key, err = f.keyOf(ctx, partition, dir)
+	}
+	return v, err
+}
+
+// ofPredecessor returns the protection of the single object whose place a new file takes, if there is one.
+func (f *Finder) ofPredecessor(ctx context.Context, file, original string) (v Value, found bool, err error) {
+	var info storage.Info
+	b := f.bucket
+	u, isObject := storage.FromPath(original)
+	switch {
+	case isObject && u.Scheme == f.out.Scheme && u.Bucket == f.out.Bucket:
+		if info, err = b.Stat(ctx, u.Key); storage.IsKind(err, storage.NotFound) { // the commit reports it
+			err = nil
+		}
+	case f.byName:
+		u = f.out
+		u.Key = strings.TrimPrefix(path.Join(u.Key, file), "/")
+		info, err = visibleInfo(ctx, b, u)
+	}
+	if err != nil || info.Key == "" {
+		return v, false, err
+	}
+	v, err = OfAnswer(ctx, b, u, &info)
+	return v, true, err
+}
+
+// tagsOf returns the tags for a partition, whose files are in a directory.
+func (f *Finder) tagsOf(ctx context.Context, partition, dir string) (storage.Tags, error) {
+	i, found := slices.BinarySearchFunc(f.kept.Tags, selected(f.kept, partition),
+		func(t model.KeptTags, dir string) int { return cmp.Compare(t.Dir, dir) })
+	switch {
+	case found:
+		return storage.Tags(f.kept.Tags[i].Tags), nil
+	case !f.kept.SearchesTags || f.stored == nil:
+		return storage.Tags(f.kept.OtherTags), nil
+	}
+	own, err := f.find(ctx, "", namesOf(path.Join(f.above, dir)), &times{})
+	if err != nil || len(own.files) == 0 {
+		return "", err
+	}
+	// Files that a table has replaced can be from a time without tags.
+	return f.stored.sharedTags(ctx, own, f.inTable)
+}
+
+// keyOf returns the key for a partition, whose files are in a directory, or zero.
+func (f *Finder) keyOf(ctx context.Context, partition, dir string) (model.Encryption, error) {
 	i, found := slices.BinarySearchFunc(f.kept.Partitions, selected(f.kept, partition),
 		func(e model.Encryption, dir string) int { return cmp.Compare(e.Dir, dir) })
 	switch {
@@ -59,38 +123,47 @@ func (f *Finder) For(ctx context.Context, partition, file string) (model.Encrypt
 	case f.stored == nil:
 		return model.Encryption{}, nil
 	}
-	return f.search(ctx, namesOf(path.Join(f.above, dir)), path.Join(f.above, partition))
+	names := namesOf(path.Join(f.above, dir))
+	own, err := f.find(ctx, "", names, &times{})
+	if err != nil {
+		return model.Encryption{}, err
+	}
+	if len(own.files) > 0 {
+		newest, err := f.stored.newestKey(ctx, own)
+		return newest.Key, err
+	}
+	key, err := f.keyOfNew(ctx, names, path.Join(f.above, partition))
+	if key.Key != "" {
+		f.lent.Store(&key)
+	}
+	return key, err
 }
 
-// search returns the key of a directory, or else of the same one at other times, or else of all.
-func (f *Finder) search(ctx context.Context, names []string, partition string) (model.Encryption, error) {
-	own, err := f.find(ctx, "", names, &times{})
-	switch {
-	case err != nil:
-		return model.Encryption{}, err
-	case own.oldest != "":
-		return f.keyOf(ctx, own)
-	case !slices.ContainsFunc(names, isTime):
+// Lent returns a key that a new partition has got from other partitions, or zero.
+func (f *Finder) Lent() model.Encryption { return *cmp.Or(f.lent.Load(), &model.Encryption{}) }
+
+// keyOfNew returns the key for a partition without files: that of the same one at other times, or else that of all.
+func (f *Finder) keyOfNew(ctx context.Context, names []string, partition string) (model.Encryption, error) {
+	if !slices.ContainsFunc(names, isTime) {
 		return f.shared(ctx, partition)
 	}
 	// Keys may have changed over time. No rows of other times get into the new file, so the last key continues.
-	var key model.Encryption
 	found := false
 	for _, backward := range []bool{true, false} {
 		other, err := f.find(ctx, "", names, &times{any: true, left: maxTimes, backward: backward})
 		if err != nil {
-			return key, err
+			return model.Encryption{}, err
 		}
-		if other.oldest == "" {
+		if len(other.files) == 0 {
 			continue
 		}
 		found = true
-		if key, err = f.lastKeyOf(ctx, other); err != nil || key.Key != "" {
-			return key, err
+		if newest, err := f.stored.newestKey(ctx, other); err != nil || newest.Key.Key != "" {
+			return newest.Key, err
 		}
 	}
 	if found {
-		return key, nil
+		return model.Encryption{}, nil
 	}
 	return f.shared(ctx, partition)
 }
@@ -125,7 +198,7 @@ func (f *Finder) find(ctx context.Context, dir string, names []string, t *times)
 			continue
 		}
 		t.left--
-		if d, err = f.find(ctx, path.Join(dir, name), names[1:], t); d.oldest != "" {
+		if d, err = f.find(ctx, path.Join(dir, name), names[1:], t); len(d.files) > 0 {
 			return d, err
 		}
 	}
@@ -144,43 +217,13 @@ func spelling(d *directory, name string) string {
 	return ""
 }
 
-// ends returns the oldest and the newest file of a directory, which stand for all.
-func (f *Finder) ends(ctx context.Context, d directory) (oldest, newest File, err error) {
-	names := []string{d.oldest, d.newest}
-	var files [2]File
-	err = parallel.Each(ctx, len(names), len(names), func(i int) (err error) {
-		files[i], err = f.stored.file(ctx, names[i])
-		return err
-	})
-	return files[0], files[1], err
-}
-
-// keyOf returns the one key of a directory, and refuses two.
-func (f *Finder) keyOf(ctx context.Context, d directory) (model.Encryption, error) {
-	if f.inTable { // its oldest file may have been replaced, to change the key
-		return f.lastKeyOf(ctx, d)
-	}
-	oldest, newest, err := f.ends(ctx, d)
-	if err != nil {
-		return model.Encryption{}, err
-	}
-	both, err := merged(oldest, newest)
-	return both.Key, err
-}
-
-// lastKeyOf returns the latest key that a file of a directory has got.
-func (f *Finder) lastKeyOf(ctx context.Context, d directory) (model.Encryption, error) {
-	oldest, newest, err := f.ends(ctx, d)
-	return cmp.Or(newest.Key, oldest.Key), err
-}
-
 // shared returns the key that all partitions have, as far as a sample shows; zero if they have none in common.
 func (f *Finder) shared(ctx context.Context, partition string) (model.Encryption, error) {
 	var first File
 	var common model.Encryption
 	_, err := f.sample(ctx, "", maxSampled, func(d directory) (more bool, err error) {
-		file := File{Name: d.newest, Partition: path.Dir(d.newest)}
-		if file.Key, err = f.lastKeyOf(ctx, d); err != nil {
+		file, err := f.stored.newestKey(ctx, d)
+		if err != nil {
 			return false, err
 		}
 		first = cmp.Or(first, file)
@@ -190,7 +233,7 @@ func (f *Finder) shared(ctx context.Context, partition string) (model.Encryption
 		}
 		common = model.Encryption{}
 		if !f.areApart(first, file, partition) {
-			_, err = merged(first, file)
+			_, err = withKeyOfBoth(first, file)
 		}
 		return false, err
 	})
@@ -211,7 +254,7 @@ func (f *Finder) sample(ctx context.Context, dir string, n int,
 	switch {
 	case err != nil:
 		return false, err
-	case d.oldest != "":
+	case len(d.files) > 0:
 		return visit(d)
 	}
 	picked := min(n, len(d.dirs))

@@ -1,7 +1,6 @@
-package encryption
+package protection
 
 import (
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,31 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/storage"
 )
-
-// File is a stored file with its key.
-type File struct {
-	// Name is for messages, and Partition is the path of the partition below the dataset.
-	Name, Partition string
-	// Key is zero if the file has none.
-	Key model.Encryption
-}
-
-// merged returns the one of two files whose key a file with the rows of both needs.
-func merged(a, b File) (File, error) {
-	switch {
-	case b.Key.Key == "":
-		return a, nil
-	case a.Key.Key != "" && a.Key.Key != b.Key.Key:
-		return a, model.Failf(model.ReasonUser, "%s and %s have different encryption keys (%s and %s), and a new file can "+
-			"have only one: write them to different partitions, or state the key for all new files with %s", a.Name, b.Name,
-			path.Base(a.Key.Key), path.Base(b.Key.Key), storage.KeyEnv(a.Key.Scheme()))
-	case a.Key.Key == "" || b.Key.Method == model.ByKMSTwice:
-		return b, nil
-	}
-	return a, nil
-}
 
 // namesOf returns the directories in a relative path.
 func namesOf(dir string) []string {
@@ -56,7 +31,7 @@ func canonical(name string) string {
 	return column + "=" + strconv.Quote(value)
 }
 
-// selected returns the part of a partition's path that determines its key.
+// selected returns the part of a partition's path that determines its protection.
 func selected(k *model.KeptKeys, partition string) string {
 	var parts []string
 	for _, name := range namesOf(partition) {

@@ -1,9 +1,10 @@
-package encryption
+package protection
 
 import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,7 +40,8 @@ func keyFor(t *testing.T, conf model.JobConf, stored []string, partition string)
 	}
 	conf.Out, conf.KeptKeys = "gs://lake/t", &model.KeptKeys{Search: "gs://lake/t"}
 	before := store.Requests()
-	rule, err := NewFinder(b, &conf).For(t.Context(), partition, path.Join(partition, "new.parquet"))
+	v, err := NewFinder(b, &conf).For(t.Context(), partition, path.Join(partition, "new.parquet"), "")
+	rule := v.Key
 	switch {
 	case err != nil && strings.Contains(err.Error(), storage.GoogleKeyEnv):
 		rule.Key = "refused"
@@ -55,7 +57,8 @@ func TestANewFileGetsTheKeyOfItsPartition(t *testing.T) {
 		{"1-k 2-k _hidden-other", "", "k"},
 		{"1-k 2", "", "k"},
 		{"1 2-k", "", "k"},
-		{"1-k 2-other", "", "refused"},
+		{"1-k 2-other", "", "other"},
+		{"1-k 2-other 3 4 5", "", "other"},
 		{"1-denied", "", ""},
 		{"t=a/1-a t=b/1-b t=c/1", "t=b", "b"},
 		{"t=a/1-a t=b/1-b t=c/1", "t=c", ""},
@@ -126,16 +129,26 @@ func TestAPlanHasOneKeyForEachTenant(t *testing.T) {
 	for day := range 100 {
 		for _, tenant := range []string{"a", "b"} {
 			files = append(files, File{Partition: fmt.Sprintf("day=%d/t=%s", day, tenant),
-				Key: model.Encryption{Method: model.ByKMS, Key: tenant}})
+				Value: Value{Key: model.Encryption{Method: model.ByKMS, Key: tenant}, Tags: storage.Tags("t=" + tenant)}})
 		}
 	}
 	var conf model.JobConf
 	var err error
-	if conf.KeptKeys, err = Keep(model.KeptKeys{WholePath: true}, files, true); err != nil {
+	if conf.KeptKeys, err = Keep(model.KeptKeys{WholePath: true}, files, Rows{OnlyStored: true}); err != nil {
 		t.Fatal(err)
 	}
-	key, err := NewFinder(nil, &conf).For(t.Context(), "", "day=7/t=b/new.parquet")
-	if err != nil || key.Key != "b" || len(conf.KeptKeys.Partitions) != 2 {
-		t.Errorf("got %v, %v from %d keys; want b from 2", key, err, len(conf.KeptKeys.Partitions))
+	v, err := NewFinder(nil, &conf).For(t.Context(), "", "day=7/t=b/new.parquet", "")
+	if err != nil || v.Key.Key != "b" || v.Tags != "t=b" || len(conf.KeptKeys.Partitions)+len(conf.KeptKeys.Tags) != 4 {
+		t.Errorf("got %v, %v from %d keys; want b from 2", v, err, len(conf.KeptKeys.Partitions))
+	}
+}
+
+func TestFilesWithoutAKeyJoinTheNewestKeyWithTheirTags(t *testing.T) {
+	file := func(added int64, key string, tags storage.Tags) *File {
+		return &File{Added: added, Value: Value{Key: model.Encryption{Key: key}, Tags: tags}}
+	}
+	got := Classes([]*File{file(1, "old", ""), file(3, "new", ""), file(2, "", ""), file(4, "", "a=b"), nil})
+	if want := []int{0, 1, 1, 2, 0}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

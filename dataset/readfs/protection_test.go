@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/readfs"
-	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
 )
@@ -47,9 +47,9 @@ func TestOnlyTheKMSKeysOfUnreadObjectsAreRequested(t *testing.T) {
 	for _, i := range []int{9, 0, 1, 2} { // the first does not exist
 		objects = append(objects, storage.URL{Scheme: storage.S3, Bucket: "lake", Key: keyOf(i)})
 	}
-	got, err := fsys.KMSKeys(t.Context(), objects)
+	got, err := fsys.Protections(t.Context(), objects, true)
 	want := []string{"", "asked", "read", "asked"}
-	if err != nil || !slices.EqualFunc(got, want, func(e model.Encryption, key string) bool { return e.Key == key }) {
+	if err != nil || !slices.EqualFunc(got, want, func(v protection.Value, key string) bool { return v.Key.Key == key }) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }
