@@ -3,25 +3,25 @@ package rowchange
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/brief"
-	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/listing"
-	"github.com/sluice-engine/sluice/shuffle/losers"
+	"github.com/sluice-engine/sluice/plan/schema/categories"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -51,6 +51,9 @@ func (p *planner) concludeInput() {
 
 // concludeInPlace completes the plan of a job without an input. found are the files that it has searched.
 func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
+	if err := p.checkCategories(ctx, found); err != nil {
+		return err
+	}
 	c := &p.result.Rows
 	switch {
 	case c.Removed == 0 && p.job.Rule == compiled.RemoveMatches:
@@ -77,7 +80,7 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 }
 
 // noteRemains names the places that can still have the rows of a delete.
-func (p *planner) noteRemains(ctx context.Context, categories []string) error {
+func (p *planner) noteRemains(ctx context.Context, listed []string) error {
 	var places []string
 	var hasList bool
 	if t := p.survey.Table; t != nil {
@@ -113,9 +116,9 @@ func (p *planner) noteRemains(ctx context.Context, categories []string) error {
 			"value, so that no job loads them again; the value itself stays if a job with --new has written it, if " +
 			"its directory has other files, or if a directory above or below is a dataset, too"))
 	}
-	if len(categories) > 0 {
+	if len(listed) > 0 {
 		p.note(model.CodeRowsRemain.Notef("the files list all categories of %s, so a removed value of such a column "+
-			"can remain in them", model.NameSome(slices.Compact(slices.Sorted(slices.Values(categories))))))
+			"can remain in them", model.NameSome(slices.Compact(slices.Sorted(slices.Values(listed))))))
 	}
 	return nil
 }
@@ -136,28 +139,26 @@ func (p *planner) checkCondition(d dataset, where *filter.Expr, columns *schema.
 	return cmp.Or(err, listing.CheckOrdered(bound, d.paths()))
 }
 
-// errOtherOrder ends a search that has compared texts in the wrong order. The next search has planner.orders.
-var errOtherOrder = errors.New("the versions need another order")
-
-// checkTextVersions returns errOtherOrder if a column of the option newest_by is text whose bytes do not sort as its
-// values are meant. It refuses values for which no order is right.
-func (p *planner) checkTextVersions(columns *schema.Schema, seen []losers.Texts) (err error) {
-	for k, name := range p.job.NewestBy {
-		switch i := columns.Root().FieldIndexByName(name); {
-		case i < 0 || !declared.IsText(columns.Root().Field(i)):
-		case seen[k].Preimage:
-			remedy, test := "leave these rows out", "c <> 'update_preimage'"
-			if p.job.InPlace() {
-				remedy, test = "first delete these rows", "c = 'update_preimage'"
-			}
-			return model.Failf(model.ReasonUser, "newest_by: column %q has the value update_preimage, which sorts "+
-				"after update_postimage, so the state before an update would win: %s with --where %s", name, remedy,
-				quote.Word(filter.Rename(test, map[string]string{"c": name})))
-		case p.orders.Columns[name] == losers.ByBytes && seen[k].Order() != losers.ByBytes:
-			p.orders.Columns[name], err = seen[k].Order(), errOtherOrder
+// checkCategories refuses the condition of a delete if it compares ordered categories by another order.
+func (p *planner) checkCategories(ctx context.Context, found *stored) error {
+	if found.conf.Where == "" || len(found.categories) == 0 {
+		return nil
+	}
+	where, errWhere := filter.Parse(found.conf.Where)
+	columns, _, err := parquet.DecodeSchema(found.conf.InputSchema)
+	if err = cmp.Or(errWhere, err); err != nil {
+		return err
+	}
+	bound, err := where.Bind(columns)
+	if err != nil {
+		return err
+	}
+	for _, c := range bound.TextComparisons() {
+		if leaf := strings.Join(c.Path, "."); err == nil && slices.Contains(found.categories, leaf) {
+			err = categories.CheckComparison(ctx, &category.Reader{FS: p.FS}, found.files, leaf, "where", c)
 		}
 	}
-	return err
+	return staleIfChanged(err)
 }
 
 // warnOfPaddedKeys adds a warning for each column of a key whose directories have numbers such as 01. They are text

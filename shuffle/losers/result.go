@@ -29,6 +29,9 @@ func (s *Search) Resolve(ctx context.Context) (*Result, error) {
 	if err == nil && t.Ties > 0 && s.hashesRows() {
 		r.FirstTied, err = s.describeKey(ctx, t.FirstTie)
 	}
+	if err == nil {
+		err = s.tryOtherOrders(ctx, r)
+	}
 	return r, err
 }
 

@@ -34,6 +34,8 @@ type Search struct {
 	rows     [numSides][]int64 // of each unit
 	// first is the scanner of the first rows, whose types all others must have.
 	first *scanner
+	// added has the arguments of AddNew and AddStored.
+	added struct{ news, stored []Rows }
 	// closed reports that no new rows may follow. sieve is then set, unless they are too many.
 	closed bool
 	sieve  sieve
@@ -66,6 +68,7 @@ func (s *Search) AddNew(ctx context.Context, r Rows) error {
 	if s.closed || s.rule == StoredOnly {
 		return model.Failf(model.ReasonInternal, "new rows were added to a search that takes no more")
 	}
+	s.added.news = append(s.added.news, r)
 	return s.add(ctx, r, scanParams{Side: builds, NewestBy: s.key.NewestBy, Compared: s.key.Compared})
 }
 
@@ -80,6 +83,7 @@ func (s *Search) Condition() string {
 
 // AddStored reads the keys of stored rows. It skips row groups whose statistics exclude the new keys.
 func (s *Search) AddStored(ctx context.Context, r Rows) (err error) {
+	s.added.stored = append(s.added.stored, r)
 	if s.rule == StoredOnly {
 		return s.add(ctx, r, scanParams{Side: builds, NewestBy: s.key.NewestBy})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 )
@@ -31,28 +32,31 @@ func CheckCondition(ctx context.Context, files *category.Reader, job *compiled.J
 			}
 			continue
 		}
-		stored := job.Renames().StoredPath(name)
-		if in.Table != nil || !mayHaveOrder(in, name, stored) {
-			continue
-		}
-		err := parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
-			if len(in.Files[i].RowGroups) == 0 { // such as a file that its directory rules out
-				return nil
+		if stored := job.Renames().StoredPath(name); in.Table == nil && mayHaveOrder(in, name, stored) {
+			if err := CheckComparison(ctx, files, in.Files, stored, option, c); err != nil {
+				return err
 			}
-			all, err := files.Read(in.Files[i].Path, []string{stored}, category.OrderedValues)
-			if err != nil || all[0] == nil || (!all[0].Ordered && all[0].Enum == nil) {
-				return UnlessDamaged(err)
-			}
-			if enum := all[0].Enum; enum != nil {
-				return checkOrder(option, c, enum)
-			}
-			return checkOrder(option, c, all[0].Dictionaries...)
-		})
-		if err != nil {
-			return err
 		}
 	}
 	return nil
+}
+
+// CheckComparison is CheckCondition for one comparison, and a leaf of Parquet files with a dotted path.
+func CheckComparison(ctx context.Context, r *category.Reader, files []layout.File, leaf, option string,
+	c filter.Comparison) error {
+	return parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) error {
+		if len(files[i].RowGroups) == 0 { // such as a file that its directory rules out
+			return nil
+		}
+		all, err := r.Read(files[i].Path, []string{leaf}, category.OrderedValues)
+		if err != nil || all[0] == nil || (!all[0].Ordered && all[0].Enum == nil) {
+			return UnlessDamaged(err)
+		}
+		if enum := all[0].Enum; enum != nil {
+			return checkOrder(option, c, enum)
+		}
+		return checkOrder(option, c, all[0].Dictionaries...)
+	})
 }
 
 // mayHaveOrder reports whether the metadata of Parquet files state an order for a leaf with one of some dotted paths.
