@@ -86,6 +86,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.CSV.Joined = conf.Joined
 	in.SetTypes(conf.Inferred, conf.Text, coltype.OfJob(conf.Text.Types, conf.Spec.LateTypes))
 	if conf.Inferred { // otherwise the user has given the types
+		in.Options.Exact = exactColumns(conf)
 		in.Options.TypesOf = conf.TypesOf
 		in.Options.Widen = conf.Widen
 		in.Options.ToTable = conf.ToTable
@@ -103,6 +104,15 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	}
 	in.Lane, err = NewLane(sc, as)
 	return in, err
+}
+
+// exactColumns returns the columns whose numbers must not be rounded. A rounded key makes a duplicate of another row. A
+// rounded version only makes a tie, which is real if the output stores the rounded value.
+func exactColumns(conf *model.JobConf) []string {
+	if formats.IsText(conf.Format) {
+		return slices.Concat(conf.Spec.UniqueBy, conf.Spec.NewestBy)
+	}
+	return conf.Spec.UniqueBy
 }
 
 // NewLane is arrowlane.NewAs for an input. Arrow columns of other types are converted as those of Parquet files are.
