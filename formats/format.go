@@ -127,11 +127,11 @@ func TextOptions(t model.TextOptions) Options {
 		CSV: csv.Options{
 			Delimiter: t.CSVDelimiter, Quote: t.CSVQuote, Escape: t.CSVEscape, NoHeader: t.CSVNoHeader, Null: t.CSVNull,
 			OneLine: t.CSVOneLine, DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat,
-			Header: t.CSVHeader, Encoding: t.Encoding, SkipLines: t.CSVSkipLines, Comment: t.CSVComment,
+			Header: t.CSVHeader, Encoding: t.EncodingOfAll(), SkipLines: t.CSVSkipLines, Comment: t.CSVComment,
 			Decimal: t.Decimal, Boolean: t.CSVBoolean, Trim: t.CSVTrim, ByteOrderMark: t.CSVBOM,
 		},
 		NDJSON: ndjson.Options{DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat,
-			Encoding: t.Encoding, Rows: t.JSONRows},
+			Encoding: t.EncodingOfAll(), Rows: t.JSONRows},
 		Limits: record.Limits{RecordBytes: int(t.MaxRecordSize)},
 	}
 }

@@ -123,7 +123,8 @@ type TextOptions struct {
 
 	// The following options apply to reading. Empty ones, except the encoding, are detected from the files.
 
-	// Encoding is that of text files without a byte order mark, such as "windows-1252". Empty means UTF-8.
+	// Encoding is that of text files without a byte order mark, such as "windows-1252". Empty means UTF-8. With
+	// queries, it can name inputs, as Schema can: "o=latin1,s=cp850".
 	Encoding string `json:"encoding,omitempty"`
 	// CSVHeader states that the first record is the header, whatever it contains.
 	CSVHeader bool `json:"csv_header,omitempty"`
@@ -232,6 +233,7 @@ func (s *JobSpec) validateFormat(bad func(field, format string, a ...any)) {
 		bad("on_bad_record", "%q: want fail, skip, null or rescue", s.OnBadRecord)
 	}
 	s.validateText(bad)
+	s.validateEncodings(bad)
 	codecs, known := compressions[s.Format]
 	switch {
 	case s.Format == FormatAvro:

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/text/charset"
@@ -51,8 +52,8 @@ func refuseReadingOptions(job *compiled.Job) error {
 		return nil
 	}
 	var flag, written string
-	switch other, _ := charset.New(job.Encoding); {
-	case other != nil:
+	switch other, _ := charset.New(job.EncodingOfAll()); {
+	case other != nil, job.Encoding != job.EncodingOfAll(), strings.EqualFold(job.Encoding, charset.MarkedUTF8):
 		flag, written = "--encoding", "UTF-8"
 		if job.Format == model.FormatCSV {
 			written += ", and --csv-bom makes Excel recognize that"

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
 // inUTF16 returns a text as PowerShell writes it, or without the byte order mark.
@@ -29,7 +32,7 @@ func TestNoEncodingIsGuessed(t *testing.T) {
 		s.write(c.file, c.text)
 		for _, policy := range []string{"fail", "skip"} {
 			s.refused("convert "+c.file+" out.parquet --on-bad-record "+policy, exitFailed, c.file+": "+c.line,
-				"--encoding "+c.example, "all files of the job")
+				"--encoding "+c.example)
 		}
 		s.wantCSV(c.file+" --where 'id = 1' --encoding "+c.encoding, "1,"+c.want)
 	}
@@ -95,4 +98,44 @@ func TestPipesAndJobFilesFollowTheirMark(t *testing.T) {
 	s.wantCSV("mart", "1")
 	s.write("job.yaml", "out: mart\ninput: [K\xf6ln.csv]\n")
 	s.refused("run -f job.yaml", exitUsage, "job.yaml: line 2 is not UTF-8")
+}
+
+func TestTheAdviceOnAnEncodingGarblesNoOtherFile(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("in/a.csv", "id,city\n1,Köln\n")
+	s.write("in/b.csv", "id,city\n2,K\xf6ln\n")
+	s.wantSaid(s.refused("head in/b.csv", exitFailed, "name its encoding"), "alone", false)
+	for _, job := range []string{"repartition in --out mart", "convert in out.parquet", "convert in - --format csv"} {
+		s.refused(job, exitFailed, "b.csv: line 2", "load it alone")
+	}
+	s.wantSaid(s.try("repartition in --out fed --new --settle 0"), "load it alone", true)
+	s.must("repartition in/a.csv --out mart")
+	s.must("repartition in/b.csv --out mart --mode append --encoding windows-1252")
+	s.wantCSV("mart --sort-within id", "1,Köln", "2,Köln")
+	s.refused("convert mart out.csv --encoding utf-8-sig", exitUsage, "--csv-bom")
+	s.must("convert in/a.csv out.csv --encoding utf-8-sig")
+	s.refused("head in/b.csv --encoding b=latin1", exitUsage, "no input of a query")
+}
+
+func TestAnInputOfAQueryHasItsOwnEncoding(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("a/1.csv", "id,city\n1,Köln\n")
+	s.write("b/1.json", "{\"n\":2,\"city\":\"K\xf6ln\"}\n")
+	const job = "query 'select id, n, city from a join b using (city)' --input a=a --input b=b --out "
+	s.refused(job+"mart", exitFailed, "--encoding b=windows-1252")
+	for out, options := range map[string]string{
+		"mart": "", "text": " --format csv --mode append", "both": " --encoding a=utf-8",
+		"joined": " --new --settle 0", "keyed": " --unique-by id",
+	} {
+		s.must(job + out + " --encoding b=windows-1252" + options)
+		s.wantCSV(out, "1,2,Köln")
+	}
+	s.must("query 'select id, n, city from a join b using (city)' --input b=b --input a=a --out fed --new --settle 0 " +
+		"--encoding b=latin1")
+	s.wantCSV("fed", "1,2,Köln")
+	s.must(job + "text --encoding b=windows-1252 --format csv --mode append")
+	s.refused(job+"out --encoding b=latin1 --encoding c=latin1", exitUsage, `"c" is no input`)
+	s.refused(job+"out --encoding b=latin1 --encoding b=greek", exitUsage, "exactly one encoding")
+	s.refused(job+"out --encoding b=latin1 --encoding greek", exitUsage, "for all inputs")
 }

@@ -40,19 +40,19 @@ func (v oneValue) Set(text string) error {
 	return v.Value.Set(text)
 }
 
-// schemaFlag joins the values of --schema that name inputs of a query.
-type schemaFlag struct{ pflag.Value }
+// perInputFlag joins the values of a flag that name inputs of a query.
+type perInputFlag struct{ pflag.Value }
 
 var namesInput = lazy.Regexp(`^[^/=,]+=`)
 
-func (v schemaFlag) Set(text string) error {
+func (v perInputFlag) Set(text string) error {
 	first := v.String()
 	switch {
 	case first == "" || first == text:
 	case namesInput().MatchString(first) && namesInput().MatchString(text):
 		text = first + "," + text
 	case namesInput().MatchString(first) || namesInput().MatchString(text):
-		return errors.New("give one file for all inputs, or name the input of each file, as in o=FILE")
+		return errors.New("give one value for all inputs, or name the input of each value, as in o=VALUE")
 	}
 	return v.Value.Set(text)
 }
@@ -353,7 +353,8 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 		"write CSV for Excel: with a byte order mark for UTF-8, and with an apostrophe before each formula")
 	j.option(c, sectionText, "encoding",
 		"read text files in the encoding `NAME`, such as windows-1252, unless they have a byte order mark "+
-			"(default: utf-8)")
+			"(default: utf-8). In a query, INPUT=NAME applies to one input, and is repeatable")
+	c.Flags().Lookup("encoding").Value = perInputFlag{c.Flags().Lookup("encoding").Value}
 	j.option(c, sectionText, "decimal",
 		"`CHAR`: the decimal separator in CSV input, ',' or '.' (default: detected)")
 	j.option(c, sectionInput, "type",
@@ -372,7 +373,7 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 		append(valuesOf(model.InputFormats...), valuesOf(model.FormatTSV, model.FormatJSON, model.FormatJSONL)...)...)
 	j.option(c, sectionInput, "schema",
 		"take the schema of CSV, JSON or Arrow input from `FILE` (.yaml, .sql or .parquet) instead of inferring it. In a query, NAME=FILE applies to one input, and is repeatable")
-	c.Flags().Lookup("schema").Value = schemaFlag{c.Flags().Lookup("schema").Value}
+	c.Flags().Lookup("schema").Value = perInputFlag{c.Flags().Lookup("schema").Value}
 	j.option(c, sectionInput, "on_bad_record",
 		"`HOW`: what to do with a CSV or JSON record that does not fit the schema: fail (default) stops the job, unless Sluice can widen an inferred type; skip drops the record; null sets its bad values to null; rescue also saves their text in the column _rescued",
 		valuesOf(model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull, model.BadRecordRescue)...)

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/avro"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
@@ -31,7 +32,7 @@ import (
 // Source is a file that is opened for every read, so that many files can be inspected without keeping them open.
 func Source(fsys vfs.FS, path string, size int64) record.Source {
 	return record.Source{Name: path, Size: size, ReaderAt: pathReader{fsys, path}, Local: !storage.IsURL(path),
-		Charset: weburl.Charset(path)}
+		Charset: charset.Hint{Declared: weburl.Charset(path)}}
 }
 
 // Sampled is Source for a file whose beginning is read before the job reads all of it.
@@ -91,7 +92,7 @@ func Open(fsys vfs.FS, path string, f model.Format) (*File, error) {
 	out := &File{format: f, file: file}
 	out.Source = record.Source{Name: path, Size: st.Size(), ReaderAt: counting{file, &out.read},
 		Local: !storage.IsURL(path), ModTime: st.ModTime().UnixNano(), Heads: headsOf(fsys, path),
-		Charset: weburl.Charset(path)}
+		Charset: charset.Hint{Declared: weburl.Charset(path)}}
 	return out, nil
 }
 

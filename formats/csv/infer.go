@@ -132,16 +132,16 @@ func (s *sample) read(ctx context.Context, src record.Source) error {
 	if err := s.decideHeader(); err != nil {
 		return err
 	}
-	return s.refuseNUL()
+	return s.refuseNUL(src.Charset)
 }
 
 // refuseNUL refuses a header with NUL bytes. They can be values, so it follows the decision on the header.
-func (s *sample) refuseNUL() error {
+func (s *sample) refuseNUL(hint charset.Hint) error {
 	if !slices.ContainsFunc(s.firstFields, func(f field) bool { return bytes.IndexByte(f.text, 0) >= 0 }) {
 		return nil
 	}
 	return model.Failf(model.ReasonInput, "line %d: the header has NUL bytes; unless the file is damaged, %s",
-		cmp.Or(s.options.SkipLines, s.dialect.SkipLines)+1, charset.Advice("utf-16le"))
+		cmp.Or(s.options.SkipLines, s.dialect.SkipLines)+1, hint.As("utf-16le").Advice())
 }
 
 // collectAgain replaces the result of collect.

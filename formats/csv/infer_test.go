@@ -68,7 +68,7 @@ func TestInfer(t *testing.T) {
 		{[]string{""}, "no column was found in 0.csv"}, {nil, "no column was found in no file"},
 		{[]string{"{\"a\":1}\n{\"a\":2}\n"}, "0.csv: it contains JSON and not CSV: use --input-format ndjson"},
 		{[]string{"PK\x03\x04"}, "0.csv: its zip archive is damaged"},
-		{[]string{"a,b\n1,\xcc\xee\xf1\xea\xe2\xe0\n"}, "line 2 is not UTF-8: name its encoding"},
+		{[]string{"a,b\n1,\xcc\xee\xf1\xea\xe2\xe0\n"}, "line 2 is not UTF-8: load it alone with its encoding"},
 	} {
 		var files []record.Source
 		for i, f := range c.files {

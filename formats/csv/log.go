@@ -222,7 +222,7 @@ func (s *settings) logHeader() ([]string, error) {
 	fields := make([]field, len(s.logNames))
 	for i, n := range s.logNames {
 		if !utf8.ValidString(n) {
-			return nil, errors.New("its header is not UTF-8: " + charset.Advice(""))
+			return nil, errors.New("its header is not UTF-8: " + charset.Hint{}.Advice())
 		}
 		fields[i].text = []byte(n)
 	}

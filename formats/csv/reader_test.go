@@ -113,8 +113,8 @@ func TestErrorsNameThePlaceAndSayWhatToDo(t *testing.T) {
 		{"open, one line", "a,b\n1,\"2\n3,4\n", Options{OneLine: true}, "a int, b string",
 			"x.csv: line 2: \"1,\\\"2\" has a quote that is not closed"},
 		{"UTF-8", "a,b\n1,caf\xe9\n", Options{}, "a int, b string",
-			"is not UTF-8 (if the whole file is not, name its encoding, as in --encoding windows-1252, which applies to " +
-				"all files of the job)"},
+			"is not UTF-8 (if the whole file is not, load it alone with its encoding, as in --encoding windows-1252, " +
+				"which applies to all files of a job)"},
 		{"null", "a,b\n1,\n", Options{}, "a int, b string not null",
 			`column "b" (field 2): means null, but the column is not nullable`},
 		{"lacking", "a,b\n1,2\n", Options{}, "a int, c string", `x.csv: its header lacks "c"; the header is "a", "b"`},

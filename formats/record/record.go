@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/formats/text/charset"
 )
 
 // Source is one input file. ReadAt may be called concurrently and for any range; the reader of a range
@@ -20,9 +22,8 @@ type Source struct {
 	Size int64
 	// Local states that a read is no request to a store, so that many small reads cost little.
 	Local bool
-	// Charset is the encoding that the server of the file has declared, or "". It is only an example in a refusal,
-	// because many servers declare one for all their files.
-	Charset string
+	// Charset is only for the refusal of bytes that are not UTF-8.
+	Charset charset.Hint
 	// Lines may be set for a text of which several ranges are read.
 	Lines *Lines
 	// Heads may be set together with ModTime, in Unix nanoseconds. Sampled states that readers leave what they have

@@ -46,6 +46,10 @@ func (j *Job) QueryInput(name string) Job {
 		WriterTimeZone: j.WriterTimeZone, SplitSize: j.SplitSize, OpenCost: j.OpenCost, NoShuffle: true,
 		New: name == j.NewInput})
 	input.Typing, input.respelled = j.Typing, j.respelled
+	input.Encoding = j.Spec().EncodingOf(name)
+	if len(j.Inputs) > 1 {
+		input.InputName = name
+	}
 	if input.Schema = j.Spec().SchemaOf(name); input.Schema != "" { // values of other inputs do not change its types
 		input.Types = input.Types.Where(func(o coltype.Option) bool { return o.Origin != coltype.Late })
 	}
@@ -67,7 +71,7 @@ func (j *Job) QueryInput(name string) Job {
 // WithoutQueries returns the job that would load the files of NewInput as they are. It has the same read list.
 func (j *Job) WithoutQueries() Job {
 	spec := *j.Spec()
-	spec.Schema = spec.SchemaOf(spec.NewInput)
+	spec.Schema, spec.Encoding = spec.SchemaOf(spec.NewInput), spec.EncodingOf(spec.NewInput)
 	spec.Input, spec.NewInput = spec.LandingZone(), ""
 	spec.Inputs, spec.Stages = nil, nil
 	if j.Rule == NewestWins { // nothing shows which rows of the result come from a file that was only sent again

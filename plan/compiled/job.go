@@ -23,6 +23,8 @@ type Job struct {
 	given model.JobSpec
 	// respelled are the terms in the options that were typed in another way.
 	respelled []respelling
+	// InputName is set if the job reads one of several inputs of a query.
+	InputName string
 }
 
 // Origin is where the rows of a job come from.

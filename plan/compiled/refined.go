@@ -13,7 +13,7 @@ import (
 func (j *Job) compiled(spec model.JobSpec) Job {
 	next := compileWith(spec, j.Types)
 	next.respelled, next.schemaFiles = j.respelled, j.schemaFiles
-	next.Result = j.Result
+	next.Result, next.InputName = j.Result, j.InputName
 	return next
 }
 

@@ -21,6 +21,9 @@ import (
 // UTF8 is the name of the encoding that needs no decoding.
 const UTF8 = "utf-8"
 
+// MarkedUTF8 is the name that Python has for UTF-8 with a byte order mark.
+const MarkedUTF8 = "utf-8-sig"
+
 // The encodings that byte order marks and messages name.
 const (
 	utf16le     = "utf-16le"
@@ -56,7 +59,7 @@ var aliases = map[string]encoding.Encoding{
 func New(name string) (*Charset, error) {
 	lower := strings.ToLower(strings.TrimSpace(name))
 	switch lower {
-	case "", UTF8, "utf8", "ascii", "us-ascii", "utf-8-sig":
+	case "", UTF8, "utf8", "ascii", "us-ascii", MarkedUTF8:
 		return nil, nil
 	case "utf-16", "utf16", "utf-16le", "utf16le", "utf-16-le":
 		return &Charset{name: utf16le, enc: unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)}, nil

@@ -127,20 +127,21 @@ func TestOnlyUTF8PassesWithoutAName(t *testing.T) {
 		{"1,\x00\n2,\x00\n", "", ""},
 		{"1,\x00,\x00,Ann\n2,\x00,\x00,Li\n", "", ""},
 		{texts["german"] + "caf\xe9\n", "", ""}, // a bad record
-		{"id\nY\xfdld\xfdz\n", "", "line 2 is not UTF-8: name its encoding, as in --encoding windows-1252, which applies"},
-		{"id\r1\rBabi\xe6\r", "Windows-1250", "line 3 is not UTF-8: name its encoding, as in --encoding windows-1250,"},
+		{"id\nY\xfdld\xfdz\n", "", "line 2 is not UTF-8: load it alone with its encoding, as in --encoding"},
+		{"id\r1\rBabi\xe6\r", "Windows-1250", "line 3 is not UTF-8: load it alone with its encoding, as in " +
+			"--encoding windows-1250,"},
 		{"id\nBabi\xe6\n", "utf-8", "--encoding windows-1252"},
 		{"id\nBabi\xe6\n", "klingon", "--encoding windows-1252"},
 		{string(encode(t, "utf-16le", texts["russian"])), "", "--encoding utf-16le"},
 		{string(encode(t, "utf-16be", texts["japan"])), "", "--encoding utf-16be"},
 		{string(encode(t, "utf-16be", `{"a":1}`)), "", "--encoding utf-16be"},
 	} {
-		err := CheckHead([]byte(c.head), true, c.declared)
+		err := CheckHead([]byte(c.head), true, Hint{Declared: c.declared})
 		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q: got %v, want %q", c.head, err, c.want)
 		}
 	}
-	if err := CheckHead([]byte("a\n東")[:4], false, ""); err != nil {
+	if err := CheckHead([]byte("a\n東")[:4], false, Hint{}); err != nil {
 		t.Errorf("a head that ends within a character: %v", err)
 	}
 }

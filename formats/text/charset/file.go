@@ -84,20 +84,43 @@ func unmarkedUTF16(head []byte) string {
 // ErrUnnamed is the cause of the refusal of a file that is not UTF-8, and whose encoding nobody has named.
 var ErrUnnamed = errors.New("is not UTF-8")
 
-// Advice tells how to read a file that is not UTF-8. declared is the encoding that its server has stated, or "".
-func Advice(declared string) string {
-	if c, _ := New(declared); c == nil { // a server can state anything
-		declared = ""
+// Hint has what the advice for a file that is not UTF-8 depends on.
+type Hint struct {
+	// Declared is the encoding that the server of the file has stated, or "". It is only an example, because many
+	// servers state one for all their files.
+	Declared string
+	// Alone states that the option encoding can apply to this file and no other. Input is then the name that its value
+	// needs, or "".
+	Alone bool
+	Input string
+}
+
+// Advice tells how to read a file that is not UTF-8.
+func (h Hint) Advice() string {
+	if c, _ := New(h.Declared); c == nil { // a server can state anything
+		h.Declared = ""
 	}
-	return "name its encoding, as in --encoding " + cmp.Or(strings.ToLower(strings.TrimSpace(declared)), windows1252) +
-		", which applies to all files of the job"
+	value := cmp.Or(strings.ToLower(strings.TrimSpace(h.Declared)), windows1252)
+	if h.Input != "" {
+		value = h.Input + "=" + value
+	}
+	if h.Alone {
+		return "name its encoding, as in --encoding " + value
+	}
+	return "load it alone with its encoding, as in --encoding " + value + ", which applies to all files of a job"
+}
+
+// As returns the hint for a file whose bytes show an encoding.
+func (h Hint) As(name string) Hint {
+	h.Declared = name
+	return h
 }
 
 // CheckHead refuses the beginning of a file without a named encoding, unless it is UTF-8. whole states that nothing
-// follows, and declared is that of Advice.
-func CheckHead(head []byte, whole bool, declared string) error {
+// follows.
+func CheckHead(head []byte, whole bool, h Hint) error {
 	if name := unmarkedUTF16(head); name != "" {
-		return fmt.Errorf("line 1 has NUL bytes, so it %w: %s", ErrUnnamed, Advice(name))
+		return fmt.Errorf("line 1 has NUL bytes, so it %w: %s", ErrUnnamed, h.As(name).Advice())
 	}
 	if !whole {
 		head = trimRune(head)
@@ -115,7 +138,7 @@ func CheckHead(head []byte, whole bool, declared string) error {
 		n++
 		t.Add(line, n)
 	}
-	return t.Check(declared)
+	return t.Check(h)
 }
 
 // trimRune removes a character that is cut off at the end.
@@ -147,11 +170,11 @@ func (t *Tally) Add(line []byte, number int64) {
 	}
 }
 
-// Check returns the refusal of the file, or nil. declared is that of Advice.
-func (t *Tally) Check(declared string) error {
+// Check returns the refusal of the file, or nil.
+func (t *Tally) Check(h Hint) error {
 	if t.invalid == 0 || t.valid > t.invalid {
 		return nil
 	}
 	return fmt.Errorf("line %d %w: %s (if the line is only damaged, --encoding utf-8 treats it as a bad record)",
-		t.first, ErrUnnamed, Advice(declared))
+		t.first, ErrUnnamed, h.Advice())
 }

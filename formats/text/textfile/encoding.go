@@ -34,7 +34,7 @@ func (s *Records) Undecodable() string {
 	if c := s.form.Charset; c != nil {
 		return "is not valid " + c.Name() + " (the file may need another --encoding)"
 	}
-	return "is not UTF-8 (if the whole file is not, " + charset.Advice(s.src.Charset) + ")"
+	return "is not UTF-8 (if the whole file is not, " + s.src.Charset.Advice() + ")"
 }
 
 // AddTo counts the text of the record that Next found.

@@ -90,6 +90,9 @@ func readRecords(ctx context.Context, o Options, found []parquet.Found, f model.
 func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.Format) error {
 	source := func(f parquet.Found) record.Source { return recordfile.Sampled(r.FS, f.Path, f.Size, f.ModTime) }
 	sources := lists.Of(found, source)
+	if len(found) == 1 && !r.OneOfMany && r.Landing == nil { // the next run of a feed can have other files
+		sources[0].Charset.Alone, sources[0].Charset.Input = true, r.Job.InputName
+	}
 	given, err := r.givenSchema(ctx, found, sources, f)
 	if err != nil {
 		return err

@@ -167,7 +167,7 @@ func (k *kind) readRecords(ctx context.Context, fsys vfs.FS, found parquet.Found
 	o.NDJSON.Encoding = ""
 	r, err := formats.Infer(ctx, f, files, o, limits)
 	if errors.Is(err, charset.ErrUnnamed) { // another program has written it, and its columns count nevertheless
-		o.CSV.Encoding = cmp.Or(text.Encoding, charset.UTF8)
+		o.CSV.Encoding = cmp.Or(text.EncodingOfAll(), charset.UTF8)
 		o.NDJSON.Encoding = o.CSV.Encoding
 		r, err = formats.Infer(ctx, f, files, o, limits)
 	}
