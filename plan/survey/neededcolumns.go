@@ -3,7 +3,9 @@ package survey
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/hive"
@@ -13,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
@@ -164,6 +167,14 @@ func (r *Request) needsOfJob(named []contract.Need, own *schemas.Columns, fit *s
 	return needs
 }
 
+// shape is equal for the files that have the same columns, and are all named first loads or not. A job can select
+// thousands of columns from a million files, so each shape is examined once.
+type shape struct {
+	header      *string // files with the same columns share it
+	directories string
+	isLoad      bool
+}
+
 // Lacking returns the failures of the files that lack needed columns; nil if there are none. The columns of the files
 // that have all of them count as known.
 func Lacking(in *footers.Input, n contract.Needs) *LackingError {
@@ -172,44 +183,55 @@ func Lacking(in *footers.Input, n contract.Needs) *LackingError {
 	}
 	// If the other files have only named columns, as those of deletes do, all values of a first load seem to be new.
 	headers, loadsFirst, firstComplete := in.Headers(), n.First, -1
-	lacking, seen := map[int]contract.Header{}, map[*string]bool{}
+	lacking, lacks := map[int]shape{}, map[shape]bool{}
 	for i, own := range headers {
-		if len(own) == 0 || seen[&own[0]] || in.Files[i].Rewritten {
+		if len(own) == 0 || in.Files[i].Rewritten {
 			continue
 		}
-		h := contract.Header(slices.Concat(own, hive.Names(in.Files[i].RelPath)))
-		if len(n.Lacked(h)) > 0 {
-			lacking[i] = h
-			continue
+		directories := hive.Names(in.Files[i].RelPath)
+		s := shape{&own[0], strings.Join(directories, "/"), names.IsLoad(in.Files[i].Path)}
+		if _, seen := lacks[s]; !seen {
+			h := contract.Header(slices.Concat(own, directories))
+			if lacks[s] = len(n.Lacked(h)) > 0; !lacks[s] {
+				loadsFirst = loadsFirst && !slices.ContainsFunc(own, func(name string) bool { return !n.Known.Has(name) })
+				n.Known = append(slices.Clip(n.Known), lists.Without(h, n.Known)...)
+			}
 		}
-		if firstComplete < 0 {
+		if lacks[s] {
+			lacking[i] = s
+		} else if firstComplete < 0 {
 			firstComplete = i
 		}
-		seen[&own[0]] = len(n.Lacked(own)) == 0 // so the other files with this header have them, too
-		loadsFirst = loadsFirst && !slices.ContainsFunc(own, func(name string) bool { return !n.Known.Has(name) })
-		n.Known = append(slices.Clip(n.Known), lists.Without(h, n.Known)...)
 	}
-	e := &LackingError{Files: map[string]error{}}
-	for i := len(headers) - 1; i >= 0 && len(lacking) > 0; i-- {
-		if lacking[i] == nil {
+	e, passed := &LackingError{Files: map[string]error{}}, map[shape]bool{}
+	for _, i := range slices.Sorted(maps.Keys(lacking)) {
+		s := lacking[i]
+		if s.isLoad = s.isLoad || (loadsFirst && i < firstComplete); passed[s] {
 			continue
 		}
-		f, ofFile := &in.Files[i], n
-		if names.IsLoad(f.Path) || (loadsFirst && i < firstComplete) {
-			ofFile.Columns = lists.Filter(n.Columns, func(c contract.Need) bool { return c.Use != contract.InMarks })
-		}
-		// No output records the directories that a job does not select, so they would always seem to be new.
-		if !slices.ContainsFunc(ofFile.Lacked(lacking[i]), contract.Need.IsRequired) {
-			ofFile.Known = slices.Concat(n.Known, hive.Names(f.RelPath))
-		}
-		if err := ofFile.Check(f.Path, lacking[i]); err != nil {
-			e.error, e.Files[f.Path] = err, err
+		err := checkLacking(n, &in.Files[i], headers[i], s.isLoad)
+		if passed[s] = err == nil; err != nil {
+			e.error, e.Files[in.Files[i].Path] = cmp.Or(e.error, err), err
 		}
 	}
 	if e.error == nil {
 		return nil
 	}
 	return e
+}
+
+// checkLacking is contract.Needs.Check for a file with a header. A first load needs no marks.
+func checkLacking(n contract.Needs, f *layout.File, header []string, isLoad bool) error {
+	directories := hive.Names(f.RelPath)
+	h := contract.Header(slices.Concat(header, directories))
+	if isLoad {
+		n.Columns = lists.Filter(n.Columns, func(c contract.Need) bool { return c.Use != contract.InMarks })
+	}
+	// No output records the directories that a job does not select, so they would always seem to be new.
+	if !slices.ContainsFunc(n.Lacked(h), contract.Need.IsRequired) {
+		n.Known = slices.Concat(n.Known, directories)
+	}
+	return n.Check(f.Path, h)
 }
 
 // LackingAlsoInJSON is Lacking, and also reads JSON files until each has shown the columns.
