@@ -112,6 +112,9 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	}
 	j.Notes = append(j.Notes, notes...)
+	if err := r.watchNeighbours(ctx, fsys, p); err != nil {
+		return err
+	}
 	if err := replace.CheckNamedByValue(ctx, fsys, &p.Job, listed.Out, &j.Replacement); err != nil {
 		return err
 	}
@@ -136,6 +139,21 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	}
 	return r.confirmHistory(ctx, fsys, p, before)
+}
+
+// watchNeighbours compares the neighbours in the output again, now that no other job can write there, and leaves those
+// outside of it to the commit.
+func (r *Request) watchNeighbours(ctx context.Context, fsys vfs.FS, p *Plan) error {
+	changed, err := p.NeighboursChanged(ctx, fsys, p.neighbours)
+	switch {
+	case changed:
+		return errOutdated
+	case r.File.Planned != nil:
+		r.File.Planned(p.neighbours)
+	default:
+		p.Tasks.Replacement.Neighbours = p.neighbours
+	}
+	return err
 }
 
 // replacedNames returns replace.Findings.Names.

@@ -77,6 +77,8 @@ type Site struct {
 	FewerThreads string
 	// OldFile is the file that the output will replace, if the process runs one job that writes a single file.
 	OldFile replace.File
+	// File is the single file of that job, if it can have neighbours.
+	File File
 	// DuckDB finds the program that binds queries.
 	DuckDB func() (*duckdb.Program, error)
 	// Cluster states that executors in other processes run the tasks. Several tasks may then write one partition, and a
@@ -86,6 +88,13 @@ type Site struct {
 	Machine layout.Machine
 	// ReadsOnce states that the rows arrive through a pipe while the job runs.
 	ReadsOnce bool
+}
+
+// File is a single file, which the caller makes from the output of a job.
+type File struct {
+	Path string
+	// Planned gets what the caller must compare again before the file gets its name, for each plan of a job that runs.
+	Planned func(*layout.Neighbours)
 }
 
 // Request has what differs between the plans of a Site.
@@ -135,6 +144,8 @@ type Plan struct {
 	writing *Plan
 	// handover is what a staging job leaves, or what the writing job has found; nil for other jobs.
 	handover *handover
+	// neighbours is what the commit compares again, or nil.
+	neighbours *layout.Neighbours
 }
 
 // maxPlans limits how often a job is planned because other jobs have changed its output in the meantime.
@@ -151,7 +162,7 @@ func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err e
 		return nil, err
 	}
 	r.typed = &spec
-	job.OwnInputs = listing.OwnInputs(&job)
+	job.OwnInputs, job.File = listing.OwnInputs(&job), r.File.Path
 	if err := guard.OwnInputs(&job); err != nil {
 		return nil, err
 	}
@@ -277,7 +288,10 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history, s
 	if r.Result != nil {
 		p.Tasks.Options = new(job.FromStaged(r.Result.RowsDir(), nil)).ForTasks()
 	}
-	return p, nil
+	if r.Claimer != nil {
+		p.neighbours, err = p.NeighboursToCompare(ctx)
+	}
+	return p, err
 }
 
 // survey examines the files that a job without queries reads.

@@ -57,6 +57,7 @@ var followedElsewhere = map[string]string{
 	"sluice compact --unify ":                  "unify after a new column",
 	"plan/input/compact/otherformat.go":        "compact recommends a conversion of text",
 	"plan/output/neighbours/check.go":          "more categories than the other days",
+	"plan/output/neighbours/repairfiles.go":    "TestNeighboursLendTheirTypes",
 	"node/web/advice/delays.go":                "status recommends compact",
 	"`PROGRAM | sluice repartition - ...`":     "TestRowsFromStandardInput",
 	"run `sluice gc` on the table":             "TestKilledAtEveryChangeOfATable",

@@ -202,7 +202,9 @@ func (q *fedQuery) deliver(complete bool) {
 	text := fedText(names, cells, q.ending == "csv")
 	q.record("# %s arrives:\n%s", path, text)
 	if writeFile(q.T, path, text); q.ending == "parquet" {
-		must(q.T, append([]string{"convert", writeFile(q.T, "rows.jsonl", text), path, "--mode", "overwrite"}, declared...)...)
+		// Under its own name the file would get the types of the earlier ones.
+		must(q.T, append([]string{"convert", writeFile(q.T, "rows.jsonl", text), "rows.parquet"}, declared...)...)
+		q.must(os.Rename("rows.parquet", path))
 	}
 }
 

@@ -1,12 +1,16 @@
 package main
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
 // exportsInThreeCases writes the files 1, 2 and 3 of a format, which spell their columns differently.
 func (s *scene) exportsInThreeCases(format string) {
 	for name, text := range map[string]string{"1": "id,amount\n1,10\n", "2": "id,Amount\n2,20\n", "3": "ID,AMOUNT\n3,40\n"} {
 		s.write("source.csv", text)
-		s.must("convert source.csv " + name + "." + format)
+		s.must("convert source.csv export." + format) // next to 1, the file 2 would get its spellings
+		s.check(os.Rename("export."+format, name+"."+format))
 	}
 }
 

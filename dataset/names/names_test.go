@@ -127,7 +127,9 @@ func TestTheEndingsOfAllFormatsSayNothing(t *testing.T) {
 func TestSeriesOfNeighbours(t *testing.T) {
 	for pair, want := range map[[2]string]bool{
 		{"day=1", "day=22"}: true, {"at=2026-03-01", "at=2026-03-02"}: true, {"2026-03-01", "2026-03-02"}: true,
-		{"shop=1", "shop=2"}: false, {"day=1", "hour=1"}: false, {"stream=a", "stream=b"}: false, {"1", "2"}: false,
+		{"run=20260301", "run=2026030205"}: true, {"p=2026-03", "p=2026-W10"}: true,
+		{"shop=202603", "shop=202604"}: false,
+		{"shop=1", "shop=2"}:           false, {"day=1", "hour=1"}: false, {"stream=a", "stream=b"}: false, {"1", "2"}: false,
 	} {
 		if got := DifferOnlyInTime(pair[0], pair[1]); got != want {
 			t.Errorf("%q differ only in a time: %t, want %t", pair, got, want)

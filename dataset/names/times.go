@@ -128,8 +128,12 @@ func continuation(text string) []span {
 
 var (
 	// timeColumn matches the names of the columns that count time.
-	timeColumn = lazy.Regexp(`(?i)(^|_)(year|quarter|month|week|day|date|dt|ds|hour|minute)$`)
-	plainDay   = lazy.Regexp(`^` + dateText + `$`)
+	timeColumn = lazy.Regexp(`(?i)(^|_)(year|quarter|month|week|day|date|dt|ds|hour|minute|time|timestamp|ts|` +
+		`period|yr|hr|yyyy|yyyymm|ym|mm|dd|hh)$|^[ymdh]$`)
+	// timeValue matches 2026-03, 2026-W10, 2026Q1, and a day with its hour or more. 202603 can be the number of a shop.
+	timeValue = lazy.Regexp(`^(` + yearText + `([-_]` + monthText + `|-?[WQ]\d\d?)|` +
+		dateText + `([-_T ]?` + hourText + `[-_.:\dZ]*)?)$`)
+	plainDay = lazy.Regexp(`^` + dateText + `$`)
 )
 
 // IsTime reports whether the name of a directory is a time: day=7, at=2026-03-02 or 2026-03-02. Other numbers can be
@@ -140,7 +144,8 @@ func IsTime(dir string) bool {
 		return plainDay().MatchString(dir)
 	}
 	kind, _ := hive.Meaning(value)
-	return kind == hive.KindDate || kind == hive.KindTimestamp || timeColumn().MatchString(column)
+	return kind == hive.KindDate || kind == hive.KindTimestamp || timeColumn().MatchString(column) ||
+		timeValue().MatchString(value)
 }
 
 // DifferOnlyInTime reports whether two sibling directories are times of the same column, or both plain dates.

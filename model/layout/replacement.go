@@ -52,6 +52,8 @@ type Replacement struct {
 	// Supersedes reports that rows of the input are left out, so that reading the input again could bring them into any
 	// partition.
 	Supersedes bool `json:"supersedes,omitempty"`
+	// Neighbours is set if it is a conflict that files next to the output come to differ from the new ones.
+	Neighbours *Neighbours `json:"neighbours,omitempty"`
 	// NumListed is the number of all files of the output. It shows what another listing costs.
 	NumListed int `json:"listed,omitempty"`
 }

@@ -68,6 +68,8 @@ type Options struct {
 	Metrics *monitor.Metrics
 	// oldFile is what a job with SingleFile replaces.
 	oldFile replace.File
+	// file is what that job writes.
+	file plan.File
 	// Files, when set, is called with the files of the new output before they are committed; again if that step is
 	// repeated.
 	Files func([]model.FileReceipt)
@@ -226,7 +228,8 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	files := work.New(work.Config{
 		Site: plan.Site{FS: fsys, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb.Find,
 			Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) }, Cache: e.cache,
-			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile, Machine: e.machine, ReadsOnce: e.o.Source != nil},
+			FewerThreads: e.fewerThreads, OldFile: e.o.oldFile, File: e.o.file,
+			Machine: e.machine, ReadsOnce: e.o.Source != nil},
 		Published: e.o.Files, Compaction: e.o.Compaction, Scratch: e.space, ResultSpace: e.results.dir,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}

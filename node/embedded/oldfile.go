@@ -19,18 +19,15 @@ import (
 // examine finds the file that the job replaces. It refuses a job that reads this file among others, because each
 // repetition would add the rows of the others again. A shell can have expanded a pattern, so named files count, too.
 func (f *singleFile) examine(ctx context.Context, fsys vfs.FS) error {
-	var found []parquet.Found
-	if f.replaces() && len(f.spec.Input) > 0 {
-		found = f.find(ctx, fsys, f.spec.Input...)
-	}
-	if at := slices.IndexFunc(listing.Paths(found), f.isAt); at >= 0 {
-		f.old.Input, f.old.IsOnlyInput = found[at].Path, len(found) == 1
+	own, numFiles := f.amongInputs(ctx, fsys)
+	if len(f.spec.Stages) == 0 { // the rows of a query do not show what has become of those that it has read
+		f.old.Input, f.old.IsOnlyInput = own, numFiles == 1
 	}
 	switch {
 	case f.old.Input != "" && f.spec.Limit > 0:
 		return model.Failf(model.ReasonUser, "limit: %s is also an input, and would lose its other rows: choose another name",
 			f.spec.Out)
-	case len(found) < 2 || f.old.Input == "":
+	case numFiles < 2:
 		f.warnOfCopy(ctx, fsys)
 	case len(f.spec.UniqueBy) == 0:
 		// To leave the file out of the input is no advice: it can have the only copy of older rows.
@@ -48,6 +45,25 @@ func (f *singleFile) examine(ctx context.Context, fsys vfs.FS) error {
 		f.old.SkipsBad = f.spec.OnBadFile == model.BadFileSkip || f.spec.OnBadRecord == model.BadRecordSkip
 	}
 	return ctx.Err()
+}
+
+// amongInputs returns the path by which the job reads the file that it replaces, and the number of files in that input;
+// 0 if there is none. Each input of a query counts by itself, because its SQL says how their rows are combined.
+func (f *singleFile) amongInputs(ctx context.Context, fsys vfs.FS) (own string, numFiles int) {
+	inputs := [][]string{f.spec.Input}
+	for _, paths := range f.spec.Inputs {
+		inputs = append(inputs, paths)
+	}
+	for _, paths := range inputs {
+		if !f.replaces() || len(paths) == 0 {
+			continue
+		}
+		found := listing.Paths(f.find(ctx, fsys, paths...))
+		if at := slices.IndexFunc(found, f.isAt); at >= 0 && len(found) > numFiles {
+			own, numFiles = found[at], len(found)
+		}
+	}
+	return own, numFiles
 }
 
 func (f *singleFile) warn(code model.Code, format string, a ...any) {

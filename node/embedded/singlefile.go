@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/dataset/encryption"
 	"github.com/sluice-engine/sluice/dataset/publish/removal"
@@ -33,6 +34,8 @@ type singleFile struct {
 	notes model.Notes
 	// memory is the limit of the process that writes the file.
 	memory int64
+	// neighbours is what the last plan of the job has left to compare, or nil.
+	neighbours atomic.Pointer[layout.Neighbours]
 }
 
 // newSingleFile returns the output of a job, or an error if the job could not write it. It changes nothing.
@@ -109,6 +112,20 @@ func (f *singleFile) checkPlace(ctx context.Context) error {
 // runToFile is Run for a job with SingleFile.
 func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	watch func(model.JobStatus)) (st model.JobStatus, err error) {
+	for range model.MaxReplans + 1 {
+		if st, err = tryToFile(ctx, o, spec, watch); err != nil || !isOvertaken(st) {
+			break
+		}
+	}
+	if watch != nil && st.State.Terminal() {
+		watch(st)
+	}
+	return st, err
+}
+
+// tryToFile runs such a job once. watch does not get its end.
+func tryToFile(ctx context.Context, o Options, spec model.JobSpec,
+	watch func(model.JobStatus)) (st model.JobStatus, err error) {
 	f, err := newSingleFile(ctx, spec)
 	if err != nil {
 		return st, err
@@ -123,7 +140,7 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	job.NoFsync = !f.isRenamed() || !canMove(vfs.OS, filepath.Dir(job.Out), filepath.Dir(f.spec.Out))
 	files := o.Files
 	o.ToResult, o.Files = true, nil
-	o.oldFile = f.old
+	o.oldFile, o.file = f.old, f.amongNeighbours()
 	st, err = Run(ctx, o, job, func(now model.JobStatus) {
 		if watch != nil && !now.State.Terminal() { // the job has not succeeded before the file is in its place
 			watch(f.status(now))
@@ -136,9 +153,6 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	if files != nil && st.State == model.JobSucceeded {
 		r := st.Receipt
 		files([]model.FileReceipt{{Path: filepath.Base(f.spec.Out), Rows: r.RowsOut, Bytes: r.BytesOut}})
-	}
-	if watch != nil && st.State.Terminal() {
-		watch(st)
 	}
 	return st, result.Close(err)
 }
@@ -174,7 +188,7 @@ func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobSt
 		})
 	}
 	if err == nil {
-		err = f.write(ctx, path, r)
+		err = f.writeIfAgreed(ctx, path, r)
 	}
 	if err == nil {
 		if r.Removed = removed; removed != nil {
@@ -254,7 +268,7 @@ func Explain(ctx context.Context, d work.DryRun, spec model.JobSpec) (e layout.E
 	if err != nil {
 		return e, err
 	}
-	d.OldFile = f.old
+	d.OldFile, d.File = f.old, f.amongNeighbours()
 	e, err = d.Explain(ctx, f.planned())
 	e.Out, e.Partitioning = spec.Out, OneFile
 	e.AddNotes(f.notes...)
@@ -270,7 +284,7 @@ func ExplainQueries(ctx context.Context, d work.DryRun, spec model.JobSpec) (q l
 	if err != nil {
 		return q, err
 	}
-	d.OldFile = f.old
+	d.OldFile, d.File = f.old, f.amongNeighbours()
 	q, err = d.Queries(ctx, f.planned())
 	q.Out, q.Partitioning = spec.Out, OneFile
 	q.AddNotes(f.notes...)

@@ -51,10 +51,14 @@ func excuseConflict(out target, step commit.Step, err error) error {
 func (w *Work) mayPublish(ctx context.Context, out target, step commit.Step, a commit.StepArgs) error {
 	return storage.Together(a.Conf.Out, func() error { return excuseConflict(out, step, w.verify(a.Conf.Job)) },
 		func() error {
-			if step != commit.Record {
+			switch step {
+			case commit.Record:
+				return out.mayRecord(ctx, a)
+			case commit.Commit:
+				return w.confirmNeighbours(ctx, a)
+			default:
 				return nil
 			}
-			return out.mayRecord(ctx, a)
 		})
 }
 
@@ -142,6 +146,7 @@ func (w *Work) takeUnreleased(job model.JobID) []string {
 // until it is rewritten. That is repeated, because the store can have an outage.
 func (w *Work) Release(ctx context.Context, job model.JobID) (err error) {
 	defer func() { err = errors.Join(err, w.removeResult(ctx, job)) }()
+	w.endTurn(job)
 	if held := w.take(job); held != nil {
 		if err := held.Close(); err != nil {
 			return err
@@ -167,6 +172,10 @@ func (w *Work) Close() error {
 	for job, c := range w.claims {
 		errs = append(errs, c.Close())
 		delete(w.claims, job)
+	}
+	for job, turn := range w.turns {
+		errs = append(errs, turn.Close())
+		delete(w.turns, job)
 	}
 	for job, d := range w.results {
 		d.Leave()

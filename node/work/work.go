@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
@@ -49,14 +50,15 @@ type Work struct {
 	results map[model.JobID]*rows.Dir // of the jobs that stage a result
 	// unreleased has the outputs in buckets that may have a claim of a job, although the job does not hold it.
 	unreleased map[model.JobID][]string
-	waiting    map[model.JobID]string // why the plan of a job waits
+	waiting    map[model.JobID]string    // why the plan of a job waits
+	turns      map[model.JobID]io.Closer // the locks of the jobs that commit among neighbours
 }
 
 // New returns the work of a coordinator.
 func New(c Config) *Work {
 	c.FS = c.Guard.FS(c.FS)
 	return &Work{Config: c, claims: map[model.JobID]claim{}, results: map[model.JobID]*rows.Dir{},
-		unreleased: map[model.JobID][]string{}, waiting: map[model.JobID]string{}}
+		unreleased: map[model.JobID][]string{}, waiting: map[model.JobID]string{}, turns: map[model.JobID]io.Closer{}}
 }
 
 // Plan implements coordinator.Work.
@@ -116,6 +118,14 @@ func (w *Work) checkPaths(ctx context.Context, spec *model.JobSpec) error {
 
 // Publish implements coordinator.Work. It removes the claim after the last step.
 func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
+	res, err := w.publish(ctx, step, args)
+	if step != commit.Commit || err != nil { // the new files are visible after the step that follows Commit
+		w.endTurn(args.Conf.Job)
+	}
+	return res, err
+}
+
+func (w *Work) publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
 	ctx = storage.WithEncryption(ctx, args.Conf.Encryption())
 	out := w.planned(&args.Conf)
 	if err := excuseConflict(out, step, w.hold(ctx, args.Conf)); err != nil {

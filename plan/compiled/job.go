@@ -151,6 +151,8 @@ type Target struct {
 	ExpireSnapshots              string
 	RemoveOrphans                string
 	DropDirectoryNames, CleanLog bool
+	// File is the path of the single file that gets the rows from Out afterwards, if it can have neighbours.
+	File string
 	// Once makes the output store Name and Key with the rows, so that a repetition adds nothing.
 	Once, Refill bool
 	Name, Key    string

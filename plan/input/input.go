@@ -185,6 +185,8 @@ func isEmptyDay(ctx context.Context, r *survey.Request, toTable bool, failure er
 		return false
 	case job.Replaces == compiled.ReplaceNothing:
 		return listing.LacksRows(ctx, r.FS, job, failure)
+	case job.File != "": // a single file needs columns
+		return false
 	case toTable || neighbours.Of(r.FS, job, nil) == nil || !listing.LacksRows(ctx, r.FS, job, failure):
 		return false
 	}

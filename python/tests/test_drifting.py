@@ -77,9 +77,15 @@ CASES = {
 }
 
 
+def applies(name: str, output: type[Directory]) -> bool:
+    if name.startswith(("3:", "4:")):
+        return output.is_one_dataset
+    return name != DURATIONS or output.stores_durations
+
+
 @pytest.mark.parametrize(
     ("output", "name"),
-    [(output, name) for output in OUTPUTS for name in CASES if name != DURATIONS or output.stores_durations],
+    [(output, name) for output in OUTPUTS for name in CASES if applies(name, output)],
     ids=lambda value: getattr(value, "name", value),
 )
 def test_all_outputs_have_the_same_rules(output: type[Directory], name: str, tmp_path: Path) -> None:

@@ -280,7 +280,8 @@ def test_files_that_have_the_new_name_or_another_case_keep_their_values(
                 fastavro.writer(file, {"type": "record", "name": "e", "fields": fields}, [row])
         else:
             pq.write_table(pa.Table.from_pylist([row]), tmp_path / "row.parquet")
-            run("convert", tmp_path / "row.parquet", path)
+            run("convert", tmp_path / "row.parquet", tmp_path / f"export.{form}")
+            (tmp_path / f"export.{form}").rename(path)  # next to the others it would get their spellings
     command = ["repartition", tmp_path / "in", "--merge-schema", "--select", select, "--out", out]
     if form == "ndjson":
         assert "would be lost" in run(*command, code=2)

@@ -12,12 +12,12 @@ import (
 // ErrLocked is the error of FS.Lock for a file that is already locked.
 var ErrLocked = errors.New("the file is locked")
 
-// Lock opens the file for writing, because NFS requires that for an exclusive lock. A read-only file can still be
-// locked if the file system is local.
+// Lock opens the file for writing, because NFS requires that for an exclusive lock. A read-only file and a directory
+// can still be locked if the file system is local.
 func (o osFS) Lock(name string) (io.Closer, error) {
 	call := CallLock
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EROFS) {
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EROFS) || errors.Is(err, unix.EISDIR) {
 		call = CallLockReadOnly
 		f, err = os.Open(name)
 	}

@@ -26,7 +26,7 @@ func (r *recordReader) textColumns(ctx context.Context, sc *schema.Schema, rec *
 		if sc, err = r.typesOfOutput(ctx, sc, rec); err != nil {
 			return nil, err
 		}
-		if rec.Format == model.FormatNDJSON && !rec.Sample.Whole {
+		if rec.Format == model.FormatNDJSON && !rec.Sample.Whole && !r.Dataset.LendsOnlyTypes() {
 			if sc, err = r.withKnownFields(sc, rec, found); err != nil {
 				return nil, err
 			}

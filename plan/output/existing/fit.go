@@ -63,6 +63,12 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning, o contract.Options
 	if rows, err = unify.Keep(rows, parquet.ColumnNames(files)); err != nil {
 		return nil, nil, err
 	}
+	if d.LendsOnlyTypes() {
+		o.MergeSchema = true // for the fields that only the job has
+		if old, err = d.withLentTypes(files, old); err != nil {
+			return nil, nil, err
+		}
+	}
 	stored := d.Contract()
 	stored.Columns = old
 	if d.IsLent() {
@@ -81,6 +87,9 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning, o contract.Options
 		if merged, err = unify.Add(merged, unify.Fields(apart)); err != nil {
 			return nil, nil, err
 		}
+	}
+	if d.LendsOnlyTypes() {
+		return merged, nil, nil
 	}
 	notes, computed := d.notesOnDerived(job, merged)
 	if old, err = contract.Without(old, computed); err != nil {

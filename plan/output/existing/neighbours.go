@@ -22,6 +22,8 @@ import (
 
 // Neighbours describes a data set whose files are next to the output of a job. The job fits them, but cannot change them.
 type Neighbours struct {
+	// OnlyTypes states that they may be another table, so that the job keeps its own columns and fields.
+	OnlyTypes bool
 	// InPath are the columns that readers take from the path of the output.
 	InPath []string
 	// Having returns the path of a neighbour that has the type of a stored column.
@@ -42,6 +44,34 @@ type Conversion struct {
 
 // IsLent reports whether a data set, which may be nil, is that of the neighbours of the output.
 func (d *DataSet) IsLent() bool { return d != nil && d.Neighbours != nil }
+
+// LendsOnlyTypes reports whether a data set, which may be nil, neither adds nor demands a column.
+func (d *DataSet) LendsOnlyTypes() bool { return d.IsLent() && d.Neighbours.OnlyTypes }
+
+// withLentTypes returns the columns of a job, in their order, with the types that some stored columns lend them.
+func (d *DataSet) withLentTypes(job, stored *schema.Schema) (*schema.Schema, error) {
+	var fields schema.FieldList
+	numLent := 0
+	for _, own := range unify.Fields(job) {
+		n := own
+		// A job can have two columns that differ only in case.
+		if at := contract.Index(stored, own.Name()); at >= 0 {
+			if lent := stored.Root().Field(at); job.Root().Field(contract.Index(job, lent.Name())) == own {
+				n = lent
+				numLent++
+			}
+		}
+		n, err := unify.Within(n, own)
+		if err != nil {
+			return nil, err
+		}
+		fields = append(fields, n)
+	}
+	if d.Format == model.FormatCSV && numLent == len(fields) && numLent == stored.Root().NumFields() {
+		return stored, nil // readers of several CSV files find a column by its place
+	}
+	return contract.SchemaOf(fields)
+}
 
 // Own returns a data set if it is in the output, and else nil.
 func (d *DataSet) Own() *DataSet {
@@ -112,6 +142,9 @@ func (n *Neighbours) Join(dir string, parts []*DataSet, keeps func(column string
 		for _, leaf := range parquet.Leaves(p.Schema) {
 			valued[pathOf(leaf.SchemaNode())] = valued[pathOf(leaf.SchemaNode())] || !blank[leaf.SchemaNode()]
 		}
+	}
+	if n.OnlyTypes {
+		d.differs, d.Codecs = false, nil
 	}
 	fields = lists.Filter(fields, func(f schema.Node) bool { return keeps(f.Name()) })
 	var err error

@@ -32,7 +32,7 @@ type Sample struct {
 func (d *DataSet) Types(s Sample, valueless Valueless) (_ *schema.Schema, filled []string, err error) {
 	var fields schema.FieldList
 	for _, n := range unify.Fields(s.Schema) {
-		name := n.Name()
+		name, own := n.Name(), n
 		known := d.Column(name)
 		given, blank := slices.Contains(s.Given, name), slices.Contains(s.Blank, name)
 		switch {
@@ -55,6 +55,9 @@ func (d *DataSet) Types(s Sample, valueless Valueless) (_ *schema.Schema, filled
 			if n, fills, err = d.withStoredTypes(known, n, valueless, blank); fills {
 				filled = append(filled, name)
 			}
+		}
+		if err == nil && d.LendsOnlyTypes() {
+			n, err = unify.Within(n, own)
 		}
 		if err != nil {
 			return nil, nil, err

@@ -40,7 +40,7 @@ func (c *Choice) Check(ctx context.Context, rows *sample.Reader, purpose schemas
 	}
 	hasValues := func(p *part) bool { return slices.Contains(p.Description.Empty, false) }
 	nearest := c.parts[max(0, slices.IndexFunc(c.parts, hasValues))]
-	if len(nearest.files) == 0 || c.set.isFile(nearest) {
+	if len(nearest.files) == 0 || c.set.isFile(nearest) || c.set.file != "" {
 		return r, nil
 	}
 	if err := c.checkBuckets(nearest); err != nil || formats.IsText(c.job.Format) {

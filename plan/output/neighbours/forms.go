@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/formats/declared"
@@ -27,7 +26,7 @@ func (s *Set) Forms(ctx context.Context) (model.Forms, error) {
 func (c *Choice) forms(ctx context.Context, d *existing.DataSet) (all model.Forms) {
 	s, parts := c.set, c.parts
 	above := s.above(ctx)
-	if above != nil && c.agrees(above) { // partitions that were written together have no description of their own
+	if above != nil && c.sharesMost(above) { // partitions that were written together have no description of their own
 		parts = append(slices.Clip(parts), above)
 	}
 	// Text in the dataset has the standard form, whatever the forms of its source were.
@@ -37,7 +36,7 @@ func (c *Choice) forms(ctx context.Context, d *existing.DataSet) (all model.Form
 		theirs := p.Description.Forms
 		maps.Copy(all.Declared, theirs.Declared)
 		all.AddsColumns = all.AddsColumns || theirs.AddsColumns
-		if readsFeed && (s.onlyTimesDiffer(p) || (p == above && !s.hasNames(c.parts[0].level))) {
+		if readsFeed && (p.isDay || (p == above && !s.hasNames(c.parts[0].level))) {
 			all = description.WithSpellings(all, theirs)
 			all.Types = slices.Concat(declared.Without(all.Types, theirs.Types), theirs.Types)
 		}
@@ -50,11 +49,4 @@ func (c *Choice) forms(ctx context.Context, d *existing.DataSet) (all model.Form
 		}
 	}
 	return all
-}
-
-// onlyTimesDiffer reports whether the path of a partition differs from that of the output in nothing but times.
-func (s *Set) onlyTimesDiffer(p *part) bool {
-	return !slices.ContainsFunc(s.levels[p.level:], func(l level) bool {
-		return !l.isTime() && !strings.Contains(p.path+"/", "/"+l.name+"/")
-	})
 }

@@ -1,16 +1,18 @@
 // Package neighbours finds what is stored next to an output, in files that readers open together with it: the other
-// partitions of mart/day=2026-03-02, or the outputs of other inputs of a pattern with {input}. Readers take the types of
-// one file for all files, so after a day of whole numbers they would read 2.5 as 2.
+// partitions of mart/day=2026-03-02, or the files next to sales/2026-03-02.parquet. Readers take the types of one file
+// for all files, so after a day of whole numbers they would read 2.5 as 2.
 //
-// The job is fitted to these files like an append, by package contract. But it owns only its output. So it changes none
-// of them, and it ignores whatever it cannot read of them.
+// Directories that differ only in a time are days of one dataset, and the job is fitted to them like an append, by
+// package contract. All other neighbours are lenders: they can be other tables, so they only lend their types. The job
+// owns only its output. So it changes no neighbour, and ignores whatever it cannot read of them.
 //
 //	partitions.go   finds the other partitions; plain.go does so for dates without a column, such as 2026/03/02
-//	inputs.go       finds the outputs of other inputs
+//	files.go        finds the files next to a single file, or next to those of a pattern with {input}
 //	stored.go       selects the neighbours that count, and joins their columns
 //	forms.go        selects the forms of text that the job shares with them
-//	repair.go       makes the command that gives all of them another type
+//	repair.go       makes the command that gives all of them another type; repairfiles.go does so for files
 //	check.go        compares what the contract leaves open: the path, buckets, categories, and types that were given
+//	again.go        compares once more before the commit
 package neighbours
 
 import (
@@ -21,6 +23,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/plan/compiled"
@@ -30,8 +33,9 @@ import (
 
 // Limits on the search. With them a job costs the same on each day of a feed.
 const (
-	maxNames = 10_000 // of a directory
-	maxTries = 32     // neighbours, because some can be empty or lack a column
+	maxNames   = 10_000 // of a directory
+	maxDays    = 32     // because some can be empty or lack a column
+	maxLenders = 8      // fewer, because a job among other tables tries all of them each time
 	// maxSurveyed applies to a job that is about to be refused.
 	maxSurveyed = 1000
 )
@@ -40,9 +44,12 @@ const (
 type Set struct {
 	fs     vfs.FS
 	job    compiled.Job
-	out    string
+	out    string   // the output, or the directory of file
+	file   string   // the name of a single file; "" if the output is a directory
 	levels []level  // from the outermost to the innermost
 	inputs []string // the paths of the files after which the job names its own; nil without {input}
+	// seesPending states that the files of jobs in a bucket count before their commit.
+	seesPending bool
 
 	names     memo[[]string]
 	parts     memo[*part]
@@ -50,7 +57,7 @@ type Set struct {
 	folder    memo[*folder]
 }
 
-// part is a neighbour: a partition, or the output of another input.
+// part is a neighbour: a partition, or a file.
 type part struct {
 	*existing.DataSet
 	path string
@@ -58,24 +65,45 @@ type part struct {
 	// for a file in the output.
 	level int
 	files []parquet.Found
+	// isDay states that its path differs from that of the output in nothing but the times of directories.
+	isDay bool
 }
+
+// isOneFile reports whether the part is a file, and not a whole directory.
+func (p *part) isOneFile() bool { return p.path != p.Dir }
 
 // Of returns the neighbours of the output of a job, whose path is absolute; nil if it can have none. inputs are the
 // files that the job reads, as far as they are known.
 func Of(fsys vfs.FS, job *compiled.Job, inputs []parquet.Found) *Set {
 	s := &Set{fs: fsys, job: *job, out: strings.TrimSuffix(job.Out, "/")}
+	if at := strings.LastIndexByte(job.File, '/'); at >= 0 {
+		s.out, s.file = job.File[:at], job.File[at+1:]
+	}
 	s.levels = levelsOf(s.out)
-	if job.FileName.HasInput() {
+	if job.FileName.HasInput() && job.OverwritesByName() {
 		s.inputs = numbered(inputs)
 	}
-	if len(s.levels)+len(s.inputs) == 0 {
+	if len(s.levels)+len(s.inputs) == 0 && !digits.MatchString(s.file) {
 		return nil
 	}
 	return s
 }
 
-// all returns the neighbours, the nearest first. The element is nil for one without files that can be read.
-func (s *Set) all(ctx context.Context) iter.Seq[*part] {
+// days returns the partitions that differ from the output in nothing but times, the nearest first. The element is nil
+// for one without files that can be read. For a single file it can be a lender, with another name.
+func (s *Set) days(ctx context.Context) iter.Seq[*part] {
+	return func(yield func(*part) bool) {
+		for i, l := range slices.Backward(s.levels) {
+			visit := func(dir string) bool { return yield(s.examine(ctx, dir, i)) }
+			if l.isTime() && !s.search(ctx, l.parent, i, l.name, true, visit) {
+				return
+			}
+		}
+	}
+}
+
+// lenders is like days for the other neighbours.
+func (s *Set) lenders(ctx context.Context) iter.Seq[*part] {
 	return func(yield func(*part) bool) {
 		for _, f := range s.otherOutputs(ctx).nearestFirst {
 			if !yield(s.examineFile(ctx, f)) {
@@ -83,14 +111,15 @@ func (s *Set) all(ctx context.Context) iter.Seq[*part] {
 			}
 		}
 		for i, l := range slices.Backward(s.levels) {
-			if !s.search(ctx, l.parent, i, l.name, func(dir string) bool { return yield(s.examine(ctx, dir, i)) }) {
+			visit := func(dir string) bool { return s.onlyTimesDiffer(dir, i) || yield(s.examine(ctx, dir, i)) }
+			if !s.areTimes(i) && !s.search(ctx, l.parent, i, l.name, false, visit) {
 				return
 			}
 		}
 	}
 }
 
-// isFile reports whether a part is the output of another input.
+// isFile reports whether a part is a file in the directory of the output.
 func (s *Set) isFile(p *part) bool { return p.level == len(s.levels) }
 
 // nearestFirst orders some names, beginning with the last ones before own, because the day before is most like the
@@ -102,12 +131,12 @@ func nearestFirst[T any](all []T, name func(T) string, own string) []T {
 	}
 	sorted := make([]keyed, len(all))
 	for i, e := range all {
-		sorted[i] = keyed{sortKey(name(e)), e}
+		sorted[i] = keyed{names.SortKey(name(e)), e}
 	}
 	slices.SortFunc(sorted, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
 	numBefore := len(sorted)
 	if own != "" {
-		numBefore, _ = slices.BinarySearchFunc(sorted, sortKey(own),
+		numBefore, _ = slices.BinarySearchFunc(sorted, names.SortKey(own),
 			func(k keyed, key string) int { return strings.Compare(k.key, key) })
 	}
 	slices.Reverse(sorted[:numBefore])
@@ -115,12 +144,6 @@ func nearestFirst[T any](all []T, name func(T) string, own string) []T {
 }
 
 var digits = regexp.MustCompile(`\d+`)
-
-// sortKey returns a text by which day=9 sorts before day=10.
-func sortKey(name string) string {
-	const width = 20
-	return digits.ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(width-len(n), 0)) + n })
-}
 
 // memo has the results of a function by their keys.
 type memo[T any] struct{ results sync.Map }

@@ -2,14 +2,18 @@ package neighbours
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/names"
+	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/readfs"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -56,13 +60,23 @@ func (l *level) isText() bool {
 	return kind == hive.KindText && !l.isTime()
 }
 
-// timeColumn matches the names of the columns that count time.
-var timeColumn = regexp.MustCompile(`(?i)(^|_)(year|quarter|month|week|day|date|dt|ds|hour|minute)$`)
+// isTime reports whether the directories are times, and so come from one source.
+func (l *level) isTime() bool { return l.isPlain() || names.IsTime(l.name) }
 
-// isTime reports whether the directories are times, and so come from one source. Other numbers can be shops.
-func (l *level) isTime() bool {
-	kind, _ := hive.Meaning(l.value)
-	return l.isPlain() || kind == hive.KindDate || kind == hive.KindTimestamp || timeColumn.MatchString(l.column)
+// areTimes reports whether a level and all within it are times.
+func (s *Set) areTimes(from int) bool {
+	return !slices.ContainsFunc(s.levels[from:], func(l level) bool { return !l.isTime() })
+}
+
+// onlyTimesDiffer reports whether a partition in the parent of a level differs from the output in nothing but times.
+func (s *Set) onlyTimesDiffer(dir string, from int) bool {
+	dirs := strings.Split(strings.TrimPrefix(dir, s.levels[from].parent+"/"), "/")
+	for i, l := range s.levels[from:] {
+		if !l.isTime() && dirs[i] != l.name {
+			return false
+		}
+	}
+	return true
 }
 
 // hasNames reports whether a level, or one within it, is text.
@@ -86,13 +100,19 @@ func (s *Set) contains(path string) bool {
 }
 
 // search calls visit for the partitions among the directories of a level, until it returns false. own is empty in a
-// directory that does not contain the output.
-func (s *Set) search(ctx context.Context, dir string, at int, own string, visit func(dir string) bool) bool {
+// directory that does not contain the output. With onlyTimes the other levels have the names of the output, and the
+// partition need not exist.
+func (s *Set) search(ctx context.Context, dir string, at int, own string, onlyTimes bool,
+	visit func(dir string) bool) bool {
 	if at == len(s.levels) {
 		return visit(dir)
 	}
-	for _, name := range nearestFirst(s.directories(ctx, dir, at), func(name string) string { return name }, own) {
-		if name != own && !s.search(ctx, dir+"/"+name, at+1, "", visit) {
+	dirs := []string{s.levels[at].name}
+	if !onlyTimes || s.levels[at].isTime() {
+		dirs = nearestFirst(s.directories(ctx, dir, at), func(name string) string { return name }, own)
+	}
+	for _, name := range dirs {
+		if name != own && !s.search(ctx, dir+"/"+name, at+1, "", onlyTimes, visit) {
 			return false
 		}
 	}
@@ -101,20 +121,20 @@ func (s *Set) search(ctx context.Context, dir string, at int, own string, visit 
 
 // directories returns the names of the directories of a level in dir, as far as they can be listed.
 func (s *Set) directories(ctx context.Context, dir string, at int) []string {
-	return s.names.get(dir, func() (names []string) {
+	return s.names.get(dir, func() (dirs []string) {
 		if !readfs.MayRead(s.fs, dir) {
 			return nil
 		}
 		_, err := readfs.HasEntry(ctx, s.fs, dir, s.levels[at].prefix(), func(entry string) bool {
 			if name, isDir := strings.CutSuffix(entry, "/"); isDir && s.levels[at].has(name) {
-				names = append(names, name)
+				dirs = append(dirs, name)
 			}
-			return len(names) == maxNames
+			return len(dirs) == maxNames
 		})
 		if err != nil {
 			return nil
 		}
-		return names
+		return dirs
 	})
 }
 
@@ -130,11 +150,11 @@ func (s *Set) firstPartition(ctx context.Context) *part {
 	}
 	dir := s.levels[top].parent
 	for at := top; at < len(s.levels); at++ {
-		names := s.directories(ctx, dir, at)
-		if len(names) == 0 {
+		dirs := s.directories(ctx, dir, at)
+		if len(dirs) == 0 {
 			return nil
 		}
-		dir += "/" + slices.Min(names)
+		dir += "/" + slices.Min(dirs)
 		if strings.HasPrefix(s.out, dir+"/") {
 			top++
 		}
@@ -151,16 +171,37 @@ func (s *Set) examine(ctx context.Context, dir string, level int) *part {
 		if !readfs.MayRead(s.fs, dir) {
 			return nil
 		}
-		files, err := existing.List(ctx, s.fs, dir)
+		files, err := s.list(ctx, dir)
 		if err != nil || len(files) == 0 {
 			return nil
 		}
-		d, err := existing.OfFiles(ctx, s.fs, dir, files, s.description(ctx, dir), &s.job)
-		if err != nil {
+		p := &part{path: dir, level: level, files: files, isDay: s.onlyTimesDiffer(dir, level)}
+		if s.file != "" {
+			f, ok := s.counterpart(files)
+			if ok {
+				p.path, p.files = f.Path, []parquet.Found{f}
+			} else if s.levels[level].isPlain() {
+				return nil
+			}
+			p.isDay = p.isDay && f.RelPath == s.file
+		}
+		if p.DataSet, err = existing.OfFiles(ctx, s.fs, dir, p.files, s.description(ctx, dir), &s.job); err != nil {
 			return nil
 		}
-		return &part{DataSet: d, path: dir, level: level, files: files}
+		return p
 	})
+}
+
+// list returns the data files of a partition.
+func (s *Set) list(ctx context.Context, dir string) ([]parquet.Found, error) {
+	if !s.seesPending {
+		return existing.List(ctx, s.fs, dir)
+	}
+	all, err := existing.AllFiles(ctx, s.fs, dir)
+	data := lists.Filter(all, func(f layout.OldFile) bool { return publish.IsData(f) && !commit.IsEmptyFile(f.Path) })
+	return lists.Of(data, func(f layout.OldFile) parquet.Found {
+		return parquet.Found{Path: dir + "/" + f.Path, RelPath: f.Path, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}
+	}), err
 }
 
 // description returns the description that a directory stores for files of the job's format, or nil.
@@ -183,7 +224,8 @@ func (s *Set) above(ctx context.Context) *part {
 				break
 			}
 			if d := s.description(ctx, l.parent); d != nil {
-				return &part{DataSet: existing.OfDescription(l.parent, d), path: l.parent, level: i}
+				return &part{DataSet: existing.OfDescription(l.parent, d), path: l.parent, level: i,
+					isDay: s.file == "" && s.areTimes(i)}
 			}
 		}
 		return nil

@@ -45,7 +45,7 @@ func TestTheNeighbourIsTheLastEarlierDirectoryWithFiles(t *testing.T) {
 		}
 	}
 	nearest := func(s *Set) *part {
-		for o := range s.all(t.Context()) {
+		for o := range s.days(t.Context()) {
 			if o != nil {
 				return o
 			}
@@ -96,5 +96,26 @@ func TestALateDayCostsWhatAnEarlyOneCosts(t *testing.T) {
 	}
 	if early, late := cost(50), cost(500); early != late {
 		t.Errorf("day 50 lists %d directories, and day 500 lists %d", early, late)
+	}
+}
+
+func TestDaysComeBeforeLenders(t *testing.T) {
+	mart := t.TempDir()
+	for _, dir := range []string{"day=1/shop=a", "day=1/shop=b", "day=2/shop=a"} {
+		dir = filepath.Join(mart, dir)
+		err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/a.csv", []byte("id\n1\n"), 0o644))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for out, want := range map[string]string{
+		"day=2/shop=b": "day=1/shop=b true", "day=2/shop=c": "day=2/shop=a false", "day=3/shop=b": "day=1/shop=b true",
+	} {
+		job := &compiled.Job{}
+		job.Out, job.Format = filepath.Join(mart, out), model.FormatCSV
+		p := Of(vfs.OS, job, nil).Choose(t.Context(), job, nil).parts[0]
+		if got := fmt.Sprint(p.path, " ", p.isDay); got != mart+"/"+want {
+			t.Errorf("%s follows %s, want %s", out, got, want)
+		}
 	}
 }

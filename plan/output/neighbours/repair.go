@@ -3,7 +3,6 @@ package neighbours
 import (
 	"context"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -32,7 +31,7 @@ const seeManual = " (docs/reference/columns.md)"
 
 // repair is existing.Neighbours.Repair.
 func (c *Choice) repair(ctx context.Context, r existing.Conversion) string {
-	if c.set.isFile(c.parts[0]) {
+	if c.parts[0].isOneFile() {
 		return c.repairFiles(ctx, r)
 	}
 	s := c.findScope(ctx)
@@ -55,38 +54,40 @@ func (c *Choice) repair(ctx context.Context, r existing.Conversion) string {
 			return command + " converts all partitions"
 		}
 	}
-	if command := commandOf(c.conversion(c.parts[0].path, nil, r.Types), r.Options); command != "" {
+	one, types := c.oneToConvert(r.Types)
+	if one.isOneFile() {
+		return c.repairFiles(ctx, r)
+	}
+	if command := commandOf(c.conversion(one.path, nil, types), r.Options); command != "" {
 		return "convert each partition, as " + command + " does for one" + seeManual
 	}
 	return "convert each partition with a --type for each column that differs" + seeManual
 }
 
-// repairFiles is repair for the outputs of other inputs. Each becomes an input that is written under its own name.
-func (c *Choice) repairFiles(ctx context.Context, r existing.Conversion) string {
-	f := c.set.otherOutputs(ctx)
-	nearest := c.parts[0].files[0]
-	inputs := listing.Paths(slices.Concat(f.nearestFirst, f.replaced))
-	pattern := digits.ReplaceAllString(nearest.RelPath, "*")
-	selects := func(file parquet.Found) bool {
-		matches, err := path.Match(pattern, file.RelPath)
-		return matches && err == nil
+// oneToConvert returns a part that needs one of some values of the option type, and those for its columns. The nearest
+// one comes last, because the job is accepted once that has the types, and readers take them from the first one.
+func (c *Choice) oneToConvert(types []string) (*part, []string) {
+	for _, p := range slices.Backward(c.parts) {
+		var own []string
+		needsOne := false
+		for i, option := range coltype.ParseAll(types, coltype.Given) {
+			if n := p.Column(option.Column); n != nil {
+				own, needsOne = append(own, types[i]), needsOne || contract.TypeName(n) != option.Type
+			}
+		}
+		if needsOne && len(p.files) > 0 {
+			return p, own
+		}
 	}
-	if !slices.ContainsFunc(f.foreign, selects) && len(lists.Filter(f.nearestFirst, selects)) == len(f.nearestFirst) {
-		inputs = []string{c.set.out + "/" + pattern}
-	}
-	types, common := withMixedTypes(r.Types, c.parts)
-	job := c.job.Conversion(c.set.out, nil, c.keepingDigits(ctx, types, slices.Concat(f.nearestFirst, f.replaced)))
-	job.Input, job.NoShuffle = inputs, true
-	job.FileName = model.FileName(model.InputPart + path.Ext(nearest.Path))
-	if command := commandOf(job, r.Options); command != "" && common && len(job.PartitionBy) == 0 {
-		return command + " converts the earlier files"
-	}
-	return "convert all inputs in one job" + seeManual
+	return c.parts[0], types
 }
 
 // commandOf returns the command that runs a job with further options, in backticks; "" if it is too long.
 func commandOf(job compiled.Job, options string) string {
-	words := shell.Job(*job.Spec())
+	return commandIn(shell.Job(*job.Spec()), options)
+}
+
+func commandIn(words []string, options string) string {
 	command := strings.TrimSpace(shell.Join(words...) + " " + options)
 	if len(words) == 0 || len(command) > maxCommand {
 		return ""
@@ -161,7 +162,8 @@ type scope struct {
 func (c *Choice) findScope(ctx context.Context) scope {
 	levels := c.set.levels
 	top := slices.Min(lists.Of(c.parts, func(p *part) int { return p.level }))
-	exclusive := c.set.hasOnlyPartitions(ctx, top)
+	// An overwrite of the parent would not keep the names of single files.
+	exclusive := c.set.file == "" && c.set.hasOnlyPartitions(ctx, top)
 	for exclusive && top > 0 && !levels[top-1].isText() && c.set.hasOnlyPartitions(ctx, top-1) {
 		top--
 	}
@@ -188,7 +190,12 @@ func (c *Choice) surveyAll(ctx context.Context, s *scope) ([]*part, []parquet.Fo
 		})
 	}
 	parts = slices.DeleteFunc(parts, func(p *part) bool { return p == nil })
-	isOtherTable := func(p *part) bool { return c.set.hasNames(s.level) && !c.agrees(p) }
+	isOtherTable := func(p *part) bool {
+		if nearest := c.parts[0]; !nearest.isDay { // one job for all would give each the columns of the others
+			return !c.set.sameColumns(p, nearest)
+		}
+		return c.set.hasNames(s.level) && !c.sharesMost(p)
+	}
 	if err != nil || slices.ContainsFunc(parts, isOtherTable) {
 		s.exclusive = false
 		return c.parts, files

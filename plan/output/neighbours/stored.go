@@ -2,6 +2,7 @@ package neighbours
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -27,8 +28,10 @@ type Choice struct {
 	set   *Set
 	job   *compiled.Job
 	batch batch
-	// parts are the nearest first. There may be none.
+	// parts are the days and then the lenders, the nearest first. There may be none.
 	parts []*part
+	// triesAll makes the search go on although the parts show all columns.
+	triesAll bool
 }
 
 // batch describes the columns of a job. Names are in lower case.
@@ -47,54 +50,64 @@ func (s *Set) Choose(ctx context.Context, job *compiled.Job, in *footers.Input) 
 	if in != nil {
 		c.batch = batchOf(job, in)
 	}
-	tries := 0
-	for p := range s.all(ctx) {
-		if p != nil && !c.consider(p) {
-			break
-		}
-		if tries++; tries >= c.searchLimit() {
-			break
-		}
-	}
-	for _, first := range []func(context.Context) *part{s.firstFile, s.firstPartition} {
-		if len(c.parts) == 0 {
-			break
-		}
-		if p := first(ctx); p != nil && !slices.Contains(c.parts, p) && c.agrees(p) {
-			c.parts = append(c.parts, p)
-		}
-	}
+	c.find(ctx)
 	if p := s.above(ctx); len(c.parts) == 0 && p != nil && !p.Description.HadRows() {
 		c.consider(p) // it has types, but no partition yet
 	}
 	return c
 }
 
-// consider adds a neighbour if it counts, and reports whether those behind it may count.
-func (c *Choice) consider(p *part) (goesOn bool) {
+// find sets the parts.
+func (c *Choice) find(ctx context.Context) {
 	s := c.set
+	c.try(s.days(ctx), maxDays)
+	if c.searchLimit(maxLenders) > 0 {
+		c.try(s.lenders(ctx), maxLenders)
+	}
+	for _, p := range []*part{s.firstFile(ctx), s.firstPartition(ctx)} {
+		if p != nil && !slices.Contains(c.parts, p) {
+			c.consider(p)
+		}
+	}
+	slices.SortStableFunc(c.parts, func(a, b *part) int { return lists.TrueFirst(a.isDay, b.isDay) })
+}
+
+// try considers some neighbours as long as they can show something new; usually at most a number of them.
+func (c *Choice) try(neighbours iter.Seq[*part], most int) {
+	tries := 0
+	for p := range neighbours {
+		// Who has neighbours within table=orders needs none from table=users.
+		if p != nil && len(c.parts) > 0 && p.level < c.parts[0].level && c.set.levels[p.level].isText() {
+			return
+		}
+		if p != nil {
+			c.consider(p)
+		}
+		if tries++; tries >= c.searchLimit(most) {
+			return
+		}
+	}
+}
+
+// consider adds a neighbour if it counts.
+func (c *Choice) consider(p *part) {
 	if c.batch.columns == nil {
 		c.batch.columns = lowered(columnsOf(p))
 	}
-	if len(c.parts) > 0 && p.level < c.parts[0].level && s.levels[p.level].isText() {
-		return false
+	if c.counts(p) {
+		c.parts = append(c.parts, p)
 	}
-	if !c.agrees(p) {
-		return len(c.parts) > 0 || !s.hasNames(p.level)
-	}
-	c.parts = append(c.parts, p)
-	return true
 }
 
-// searchLimit returns the number of neighbours to try for what the parts do not show yet.
-func (c *Choice) searchLimit() (limit int) {
-	if len(c.parts) == 0 {
-		return maxTries
+// searchLimit returns the number of neighbours to try for what the parts do not show yet, which is usually 0 or most.
+func (c *Choice) searchLimit(most int) (limit int) {
+	if len(c.parts) == 0 || c.triesAll {
+		return most
 	}
 	for name := range c.batch.columns {
 		has := func(p *part) bool { return p.Column(name) != nil || lowered(p.DirectoryNames())[name] }
 		if !slices.ContainsFunc(c.parts, has) && !c.set.inPath(name) {
-			limit = maxTries
+			limit = most
 		}
 	}
 	// Numbers after a day without a value are refused, unless an earlier day shows that the column is really text.
@@ -114,21 +127,42 @@ func (c *Choice) searchLimit() (limit int) {
 	return limit
 }
 
-// agrees reports whether a neighbour is of the same table as the job. Days and numbers need half of the columns of the
-// narrower one in common. Directories with names, such as table=orders and table=users, need most of all their columns.
-func (c *Choice) agrees(p *part) bool {
-	own, theirs := c.set.compared(c.batch.columns), c.set.compared(lowered(columnsOf(p)))
-	shared := len(own) - len(lists.Without(own, theirs))
-	if c.set.hasNames(p.level) {
-		return 2*shared > len(own)+len(theirs)-shared
+// counts reports whether a neighbour is of the same table as the job. A day needs half of the columns of the narrower
+// one in common, and a lender all of them.
+func (c *Choice) counts(p *part) bool {
+	own, theirs, shared := c.countColumns(p)
+	if p.isDay {
+		return shared > 0 && 2*shared >= min(own, theirs)
 	}
-	return shared > 0 && 2*shared >= min(len(own), len(theirs))
+	return shared > 0 && shared == min(own, theirs)
 }
 
-// compared returns some columns without those in the path of the output, and without the one that only an option adds.
+// sharesMost is counts for a part of a dataset whose columns may have changed. Directories with names, such as
+// table=orders and table=users, need most of all their columns in common.
+func (c *Choice) sharesMost(p *part) bool {
+	own, theirs, shared := c.countColumns(p)
+	if c.set.hasNames(p.level) {
+		return 2*shared > own+theirs-shared
+	}
+	return shared > 0 && 2*shared >= min(own, theirs)
+}
+
+func (c *Choice) countColumns(p *part) (own, theirs, shared int) {
+	a, b := c.set.compared(c.batch.columns), c.set.compared(lowered(columnsOf(p)))
+	return len(a), len(b), len(a) - len(lists.Without(a, b))
+}
+
+// compared returns the sorted columns that show whether two parts are one table.
 func (s *Set) compared(columns map[string]bool) []string {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(columns)),
-		func(name string) bool { return s.inPath(name) || name == model.RescuedColumn })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(columns)), s.isExempt)
+}
+
+// isExempt reports whether a column is in the path of the output, or is the one that only an option adds.
+func (s *Set) isExempt(column string) bool { return s.inPath(column) || column == model.RescuedColumn }
+
+// sameColumns reports whether two neighbours have the same columns.
+func (s *Set) sameColumns(a, b *part) bool {
+	return slices.Equal(s.compared(lowered(columnsOf(a))), s.compared(lowered(columnsOf(b))))
 }
 
 func columnsOf(p *part) []string {
@@ -166,6 +200,9 @@ func batchOf(job *compiled.Job, in *footers.Input) batch {
 		names = job.Select
 	}
 	b.columns = lowered(slices.Concat(names, model.DirectoryColumns(job.PartitionBy)))
+	if job.FileNameColumn != "" {
+		b.columns[strings.ToLower(job.FileNameColumn)] = true
+	}
 	return b
 }
 
@@ -175,7 +212,7 @@ func (c *Choice) ReadsLike(other *Choice) bool { return slices.Equal(c.parts, ot
 // Lends reports whether the neighbours can determine the columns of the job. They do not for rows that are stored next to
 // them already, because that is how a user changes one neighbour after the other.
 func (s *Set) Lends() bool {
-	isInOutput := func(input string) bool { return listing.IsBelow(s.out, input) }
+	isInOutput := func(input string) bool { return listing.IsBelow(s.job.Out, input) }
 	hasNoNames := s.job.Format == model.FormatCSV && s.job.CSVNoHeader
 	return !listing.ReplacesInput(&s.job) && !slices.ContainsFunc(s.job.Input, isInOutput) && !hasNoNames
 }
@@ -185,7 +222,7 @@ func (c *Choice) Stored(ctx context.Context) (*existing.DataSet, error) {
 	if len(c.parts) == 0 {
 		return nil, nil
 	}
-	n := &existing.Neighbours{Repair: c.repair,
+	n := &existing.Neighbours{Repair: c.repair, OnlyTypes: !c.parts[0].isDay,
 		InPath: lists.Of(c.set.levels, func(l level) string { return l.column })}
 	n.Having = func(column schema.Node) string {
 		return c.parts[max(0, slices.IndexFunc(c.parts, func(p *part) bool {
@@ -195,7 +232,8 @@ func (c *Choice) Stored(ctx context.Context) (*existing.DataSet, error) {
 	}
 	// A column that later neighbours no longer have does not come back, and readers take those of the path from there.
 	keeps := func(name string) bool {
-		return c.batch.columns[strings.ToLower(name)] || (c.parts[0].Column(name) != nil && !c.set.inPath(name))
+		return c.batch.columns[strings.ToLower(name)] ||
+			(!n.OnlyTypes && c.parts[0].Column(name) != nil && !c.set.inPath(name))
 	}
 	d, err := n.Join(c.parts[0].path, lists.Of(c.parts, func(p *part) *existing.DataSet { return p.DataSet }), keeps)
 	if err == nil {

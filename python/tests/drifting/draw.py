@@ -36,8 +36,9 @@ class Draw:
         # Values come first, because they find their columns by name.
         drifts = [*of_values, self.added, self.dropped, self.renamed, self.letter_case]
         chosen = [drifts[i] for i in r.sample(range(len(drifts)), r.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3]))]
+        ruled_out = [] if output.is_one_dataset else [self.added, self.dropped, self.renamed]
         for drift in dict.fromkeys([self.mixed_units, *drifts]):
-            if drift in chosen + self.extra:
+            if drift in chosen + self.extra and drift not in ruled_out:
                 feed.drifts.append(drift.__name__)
                 drift()
         if feed.computes and set(feed.drifts) <= {"mixed_units", "units"} and not feed.closes_days:

@@ -41,6 +41,8 @@ class Directory:
     stores_durations = True
     # Whether the days add their files to one dataset, as --new and upserts do.
     adds_files = True
+    # Whether the days share their columns, and not only their types.
+    is_one_dataset = True
 
     def __init__(self, work: Path, feed: Feed) -> None:
         self.work = work
@@ -88,6 +90,7 @@ class Days(Directory):
 
 class PerInput(Directory):
     name = "inputs"
+    is_one_dataset = False
     waits_for_types = False
     adds_files = False
 
