@@ -62,23 +62,23 @@ func (s Stored) refuseForeign(names []string) error {
 }
 
 // Advice returns what helps if a stored column cannot hold the values that it has in a batch.
-func (s Stored) Advice(column string, batch *schema.Schema, o Options) string {
+func (s Stored) Advice(column string, batch *schema.Schema, o Options) model.Phrase {
 	const other = "or choose another --out"
 	i, k := Index(s.Columns, column), Index(batch, column)
 	fixed := o.Convert() + ", or " + o.LeaveOut("it")
 	if i < 0 || k < 0 {
-		return fixed
+		return model.Phrase{Text: fixed}
 	}
 	old, own := s.Columns.Root().Field(i), batch.Root().Field(k)
 	option, common := TextOption(old, own)
 	textHelps := s.Retypes != "" && option != "" && old.Type() != schema.Group
 	switch {
 	case textHelps && TypeName(old) == "string" && !o.OfQuery:
-		return "make it text with " + option + ", or " + o.LeaveOut("it")
+		return model.Phrase{Text: "make it text with " + option + ", or " + o.LeaveOut("it")}
 	case textHelps && TypeName(old) != "string":
-		return fixed + ", or " + unify.RetypeAdvice(s.Retypes, coltype.Text(old.Name(), "string"))
+		return model.Phrasef("%s, or %s", fixed, unify.RetypeAdvice(s.Retypes, coltype.Text(old.Name(), "string")))
 	case !s.Widens:
-		return fixed
+		return model.Phrase{Text: fixed}
 	}
 	if o.Widen { // a type that stores only some values has not helped
 		option, _ = textOption(old, own, func(a, b schema.Node) bool {
@@ -87,11 +87,11 @@ func (s Stored) Advice(column string, batch *schema.Schema, o Options) string {
 	}
 	switch {
 	case common && !o.Widen:
-		return "convert the column in the input, use --widen, " + other
+		return model.Phrase{Text: "convert the column in the input, use --widen, " + other}
 	case option != "":
-		return "convert the column in the input, make it text with " + o.WithWiden(option) + ", " + other
+		return model.Phrase{Text: "convert the column in the input, make it text with " + o.WithWiden(option) + ", " + other}
 	}
-	return "convert the column in the input, " + other
+	return model.Phrase{Text: "convert the column in the input, " + other}
 }
 
 // LeaveOut returns the advice to leave out a column of the output, such as "it".

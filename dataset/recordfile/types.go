@@ -49,7 +49,7 @@ func (r *Reader) typesOf(err error) error {
 	if known && !bad.Damaged {
 		wider = r.widerColumn(column, bad)
 	}
-	advice, typeFlag := "choose another --out", "--widen --type "
+	advice, typeFlag := model.Phrase{Text: "choose another --out"}, "--widen --type "
 	if r.wider {
 		typeFlag = "--type "
 	}
@@ -57,12 +57,12 @@ func (r *Reader) typesOf(err error) error {
 	case r.toTable != nil && truncation != "":
 		return model.Failf(model.ReasonInput, "%w; %s", bad, unify.NanosecondsAdvice(truncation))
 	case r.toTable != nil && wider != "":
-		advice = "convert the column with `sluice query`"
+		advice.Text = "convert the column with `sluice query`"
 		if !arrow.IsNested(column.Type.ID()) {
-			advice += ", or " + unify.RetypeAdvice(r.widen, wider)
+			advice = model.Phrasef("%s, or %s", advice, unify.RetypeAdvice(r.widen, wider))
 		}
 		if r.promotes(column.Name, wider) {
-			advice = unify.TableAdvice
+			advice = model.Phrase{Text: unify.TableAdvice}
 		}
 	case r.toTable != nil:
 		if known && !bad.Damaged && !arrow.IsNested(column.Type.ID()) && column.Type.ID() != arrow.STRING {
@@ -70,12 +70,12 @@ func (r *Reader) typesOf(err error) error {
 		}
 	case !known || bad.Damaged || (r.widen == "" && !r.wider):
 	case wider != "" && slices.Contains(r.fixed, column.Name):
-		advice = "use " + typeFlag + layout.Quote(wider)
+		advice.Text = "use " + typeFlag + layout.Quote(wider)
 	case wider != "":
-		advice = cmp.Or(r.widen, advice)
+		advice.Text = cmp.Or(r.widen, advice.Text)
 	default:
 		if text := textAt(column.Type, bad.Column[len(column.Name):]); !arrow.TypeEqual(text, column.Type) {
-			advice = "make the values text with " + typeFlag + layout.Quote(coltype.Text(column.Name, sqltype.Name(text)))
+			advice.Text = "make the values text with " + typeFlag + layout.Quote(coltype.Text(column.Name, sqltype.Name(text)))
 		}
 	}
 	f := r.misfit(column, bad, cmp.Or(truncation, roundingAdvice(column, bad)), advice)
@@ -87,7 +87,8 @@ func (r *Reader) typesOf(err error) error {
 
 // misfit returns the failure of a value that does not fit the output, with the likeliest remedies. retype is the advice
 // that gives the column another type, and truncation the one for a value that is too fine, or "".
-func (r *Reader) misfit(column arrow.Field, bad *record.BadRecord, truncation, retype string) *model.Failure {
+func (r *Reader) misfit(column arrow.Field, bad *record.BadRecord, truncation string,
+	retype model.Phrase) *model.Failure {
 	if truncation != "" {
 		return model.Failf(model.ReasonInput, "%w; %s, or %s", bad, truncation, retype)
 	}

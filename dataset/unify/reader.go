@@ -278,33 +278,33 @@ func (r *leafReader) check(v *vector.Vector) error {
 // doesNotFit returns the error for a value of rows that are added to a dataset.
 func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) error {
 	to := r.leaf.column
-	advice := cmp.Or(adviseTruncation(from, to), "correct the value") + ", or " + r.dataset.Widen
+	advice := model.Phrase{Text: cmp.Or(adviseTruncation(from, to), "correct the value") + ", or " + r.dataset.Widen}
 	switch asText := "--type " + layout.Quote(coltype.Text(to.Path(), "string")); {
 	case r.dataset.Lent && r.dataset.Widen != "" && r.dataset.Computed:
-		advice = "cast it in the query, or " + r.dataset.Widen
+		advice.Text = "cast it in the query, or " + r.dataset.Widen
 	case r.dataset.Lent && r.dataset.Widen != "": // the advice is complete
 	case r.dataset.Computed && r.dataset.Table != nil && Promotes(to, from):
-		advice = "cast it in the query, or " + TableAdvice
+		advice.Text = "cast it in the query, or " + TableAdvice
 	case r.dataset.Computed && r.dataset.Table == nil && r.dataset.Widen != "" &&
 		!slices.Contains(r.dataset.PartitionBy, to.Path()) && IsWider(from.SchemaNode(), to.SchemaNode()):
-		advice = "cast it in the query, or " + r.dataset.Widen
+		advice.Text = "cast it in the query, or " + r.dataset.Widen
 	case r.dataset.Computed && r.dataset.Table == nil && r.dataset.Widen != "" &&
 		!slices.Contains(r.dataset.PartitionBy, to.Path()) && declared.IsText(from.SchemaNode()) && textHoldsBoth(from, to):
-		advice = "make the column text with --widen " + asText + ", or choose another --out"
+		advice.Text = "make the column text with --widen " + asText + ", or choose another --out"
 	case r.dataset.Computed: // --type does not apply to a result
 		advice = r.dataset.orRetype("cast it in the query, or choose another --out", from, to)
 	case declared.IsTime(to.SchemaNode()) && declared.IsNumber(from.SchemaNode()) && printer(from) != nil:
-		advice = declared.StoredUnitAdvice(from.SchemaNode(), to.SchemaNode(), string(printer(from)(nil, value)))
+		advice.Text = declared.StoredUnitAdvice(from.SchemaNode(), to.SchemaNode(), string(printer(from)(nil, value)))
 	case len(to.ColumnPath()) > 1 && pq.IsVariant(to.SchemaNode().Parent()) && declared.IsText(from.SchemaNode()):
-		advice = JSONAdvice(from.SchemaNode())
+		advice.Text = JSONAdvice(from.SchemaNode())
 	case r.dataset.Table != nil:
 		advice = r.dataset.tableAdvice(from, to)
 	case slices.Contains(r.dataset.PartitionBy, to.Path()):
-		advice = "convert the column in the input, or make it text with " + asText + ", or choose another --out"
+		advice.Text = "convert the column in the input, or make it text with " + asText + ", or choose another --out"
 	case r.dataset.Widen == "":
-		advice = cmp.Or(adviseTruncation(from, to), "convert the column in the input") + ", or choose another --out"
+		advice.Text = cmp.Or(adviseTruncation(from, to), "convert the column in the input") + ", or choose another --out"
 	case len(to.ColumnPath()) == 1 && !r.leaf.nulls && !IsWider(from.SchemaNode(), to.SchemaNode()):
-		advice = "correct the value, or make the column text with --widen " + asText
+		advice.Text = "correct the value, or make the column text with --widen " + asText
 	}
 	return model.Failf(model.ReasonInput, "%s: column %q has %s, which does not fit %s, the type of the column in %s: %s",
 		r.name, to.Path(), describeValue(from, value, row), pq.Describe(to.SchemaNode()), r.dataset.Dir, advice)

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -22,23 +23,25 @@ func NanosecondsAdvice(truncation string) string {
 }
 
 // tableAdvice returns what helps if a column of a table cannot store a value of another column.
-func (d *Dataset) tableAdvice(from, to *schema.Column) string {
+func (d *Dataset) tableAdvice(from, to *schema.Column) model.Phrase {
 	switch truncation := adviseTruncation(from, to); {
 	case truncation != "":
-		return NanosecondsAdvice(truncation)
+		return model.Phrase{Text: NanosecondsAdvice(truncation)}
 	case Promotes(to, from):
-		return "convert the column in the input, or " + TableAdvice
+		return model.Phrase{Text: "convert the column in the input, or " + TableAdvice}
 	}
 	return d.orRetype("convert the column in the input or with a query", from, to)
 }
 
 // RetypeAdvice returns the advice to give a column of a table the type of an option. command is Dataset.Widen.
-func RetypeAdvice(command, option string) string {
-	return "write the table again with another type: `" + command + " --type " + layout.Quote(option) + "`"
+func RetypeAdvice(command, option string) model.Phrase {
+	return model.Phrasef("write the table again with another type: `%s`",
+		model.Command(command+" --type "+layout.Quote(option)))
 }
 
 // orRetype adds the command to an advice that gives a column of the table a type for the values of another one.
-func (d *Dataset) orRetype(advice string, from, to *schema.Column) string {
+func (d *Dataset) orRetype(first string, from, to *schema.Column) model.Phrase {
+	advice := model.Phrase{Text: first}
 	t, ok := widest(typeOfColumn(to), typeOfColumn(from))
 	if d.Table == nil || len(to.ColumnPath()) > 1 || slices.Contains(d.PartitionBy, to.Path()) {
 		return advice
@@ -48,7 +51,7 @@ func (d *Dataset) orRetype(advice string, from, to *schema.Column) string {
 		if !textHoldsBoth(from, to) {
 			return advice
 		}
-		return advice + ", or " + RetypeAdvice(d.Widen, coltype.Text(to.Name(), "string"))
+		return model.Phrasef("%s, or %s", advice, RetypeAdvice(d.Widen, coltype.Text(to.Name(), "string")))
 	}
 	n, err := t.node(to.Name(), parquet.Repetitions.Optional, -1)
 	if err != nil {
@@ -62,7 +65,8 @@ func (d *Dataset) orRetype(advice string, from, to *schema.Column) string {
 	if err != nil {
 		return advice
 	}
-	return advice + ", or " + RetypeAdvice(d.Widen, coltype.Text(to.Name(), sqltype.Name(lane.Arrow.Field(0).Type)))
+	option := coltype.Text(to.Name(), sqltype.Name(lane.Arrow.Field(0).Type))
+	return model.Phrasef("%s, or %s", advice, RetypeAdvice(d.Widen, option))
 }
 
 // textHoldsBoth reports whether --type can make a flat column text, and with it the values of another one.

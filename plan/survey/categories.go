@@ -3,7 +3,6 @@ package survey
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/category"
@@ -75,10 +74,11 @@ func refuseConflict(r *Request, c categories.Conflict) error {
 	if why == "" {
 		return nil
 	}
-	advice := fmt.Sprintf("run `sluice compact %s --unify`, and then this job again", quote.Word(r.Job.Out))
+	advice := model.Phrasef("run `%s`, and then this job again",
+		model.Command("sluice compact "+quote.Word(r.Job.Out)+" --unify"))
 	// The values of a query's result are not known, so it is the files of the dataset that disagree about the order.
 	if (c.Order && r.Purpose != schemas.ForResult) || r.Job.Format != model.FormatParquet {
-		advice = "give the column the categories of the dataset, or choose another --out"
+		advice = model.Phrase{Text: "give the column the categories of the dataset, or choose another --out"}
 	}
 	// The error is not that of a file, which a job with --new would set aside.
 	return widen.NewGivenTypeError(model.Failf(model.ReasonUser,
