@@ -31,7 +31,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	}
 	for _, n := range s.Notes {
 		if n.Code == model.CodeFileLeftOut || n.Code == model.CodeTextDialect || n.Code == model.CodeTimeZone {
-			n.Text = losers.HideValues(n.Text, known)
+			n.Text, n.Values = n.Values.Hide(n.Text), "" // journals, histories and logs store it
 			p.note(n)
 		}
 	}
@@ -65,7 +65,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	if found, err = d.find(ctx, columns, nil, search.Condition()); err != nil {
-		return found, nil, losers.WithoutValues(err, known)
+		return found, nil, losers.OfKeys(err, known)
 	}
 	p.warnOfCharKeys(key, &found)
 	if err := search.AddStored(ctx, found.rows()); err != nil {

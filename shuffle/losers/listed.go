@@ -2,10 +2,7 @@ package losers
 
 import (
 	"context"
-	"errors"
-	"regexp"
 
-	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
@@ -14,18 +11,4 @@ func BeginListed(ctx context.Context, o Options, l *layout.ListedKeys) (*Search,
 	search := Begin(o, Key{By: l.Columns, EmptyIsNull: l.EmptyIsNull}, Listed)
 	err := search.AddNew(ctx, Rows{Conf: &l.Conf, Chunks: l.Chunks})
 	return search, OfKeys(err, l.Columns)
-}
-
-// adviceForWriters matches the end of a reader's message, from the first clause with an option that a delete lacks. A
-// delete reads all keys with the types of the dataset, and skips none.
-var adviceForWriters = regexp.MustCompile(`[;:,] ([^;:,]* )?--(type|schema|merge-schema|exclude|on-bad-\w+)\b.*$`)
-
-// OfKeys returns an error of reading the keys, which may be nil, without their values and without advice that does not
-// apply.
-func OfKeys(err error, columns []string) error {
-	err = WithoutValues(err, columns)
-	if f := new(model.Failure); errors.As(err, &f) {
-		f.Message = adviceForWriters.ReplaceAllString(f.Message, "")
-	}
-	return err
 }

@@ -217,7 +217,7 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		result.Summaries = append(result.Summaries, summarizers[i].summary)
 	}
 	if err != nil && s.Rule == Listed && s.Side == builds {
-		err = WithoutValues(err, parquet.ColumnNames(s.schema))
+		err = OfKeys(err, parquet.ColumnNames(s.schema))
 	}
 	return result, err
 }
