@@ -75,7 +75,7 @@ var _ = addAdvice(
 		s.must(job)
 		s.wantCities(260)
 	}},
-	advice{"categories without rewrites", "--unify`, and then this job again", func(s *scene) {
+	advice{"categories without rewrites", "`, and then this job again", func(s *scene) {
 		s.cities("mart/part-0.parquet")
 		s.parquet("new.parquet", "SELECT 'city ' || i AS city FROM range(200) t(i)")
 		job := "repartition new.parquet --out mart --mode append --no-shuffle --no-fsync"
