@@ -41,7 +41,7 @@ func TestAStoredFloatHoldsForText(t *testing.T) {
 func TestNoKeyIsRounded(t *testing.T) {
 	testpart.Only(t, "gate")
 	const a, b = "1700000000.123456788", "1700000000.123456789"
-	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s := newScene(t, "", "")
 	s.write("in/1.csv", "k,n\n"+a+",1\n"+b+",1\n"+b+",1\n")
 	s.write("in.json", `{"k":`+a+`,"n":1}`+"\n"+`{"k":`+b+`,"n":1}`+"\n")
 	for out, job := range map[string]string{
@@ -51,6 +51,7 @@ func TestNoKeyIsRounded(t *testing.T) {
 		s.must(job + out + " --unique-by k")
 		s.wantCSV(out, a+",1", b+",1")
 	}
+	s.must("repartition in --out planned --unique-by k --dry-run")
 	s.wantCSV("in --unique-by k", a+",1", b+",1")
 	s.wantPrinted("convert in.json - --format ndjson --unique-by k", `{"k":`+a+`,"n":1}`+"\n"+`{"k":`+b+`,"n":1}`+"\n")
 

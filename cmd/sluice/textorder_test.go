@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
-var _ = addAdvice(
-	advice{"versions that may be decimals", "is a version after 3.9", func(s *scene) {
-		s.write("in.csv", "id,v\n1,3.10\n1,3.9\n")
-		s.told("repartition in.csv --out mart --unique-by id --newest-by v")
-		s.must(`query "select *, 'v' || v as o from t" --input t=in.csv --out mart --unique-by id --newest-by o`)
-		s.wantInMart("v", "1|3.10")
-	}},
-)
+func TestAQueryDecidesWhetherTextsAreVersions(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("in.csv", "id,v\n1,3.10\n1,3.9\n")
+	s.refused("repartition in.csv --out mart --unique-by id --newest-by v", exitUsage, "'v' || COLUMN")
+	s.must(`query "select *, 'v' || v as o from t" --input t=in.csv --out mart --unique-by id --newest-by o`)
+	s.wantCSV("mart", "1,3.10,v3.10")
+}
 
 func TestEveryVerbKeepsTheNewestText(t *testing.T) {
 	testpart.Only(t, "e2e")
