@@ -613,6 +613,21 @@ type ColumnForms = model.ColumnForms
 //	}
 type ColumnHash = model.ColumnHash
 
+// Computation states the unit of the numbers from which a query has computed a column of a dataset. A later query that
+// computes the column in the same way must begin with the same unit. The JSON is durable.
+//
+//	type Computation struct {
+//		// Column is the name of the column in lower case; "" for a condition that has selected rows or values.
+//		Column string
+//		// From is the path of the numbers in the input, in lower case.
+//		From string
+//		// Steps lists the constants and functions with which the query has changed them, such as /(1000).
+//		Steps string
+//		// Unit is a word such as microseconds.
+//		Unit string
+//	}
+type Computation = model.Computation
+
 // ContentHash is the hash of a set of rows. It does not depend on their order: it consists of sums modulo 2^64 of
 // Spark's xxhash64 (docs/reference/receipt.md). The hashes of disjoint sets can be added.
 //
@@ -945,6 +960,8 @@ const (
 //		// Marks are the sorted names, in lower case, of the columns that have marked deletes in files of any format, and
 //		// that a table does not store. The description of a directory has all such columns among its unstored ones.
 //		Marks []string
+//		// Computations are those of the queries that have added rows, the latest ones last.
+//		Computations []Computation
 //		// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 //		AddsColumns bool
 //		// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.
@@ -1269,6 +1286,9 @@ type JobID = model.JobID
 //
 //	// DeltaWithoutFormat reports whether the user has set the encoding Delta and no Format, and so may expect a table.
 //	func (s *JobSpec) DeltaWithoutFormat() bool
+//
+//	// EncodingOf returns the encoding of one of Inputs; "" means UTF-8.
+//	func (s *JobSpec) EncodingOf(input string) string
 //
 //	// ExcludedColumns returns the columns of the input that "* exclude (a, b)" names in a result of Resolved.
 //	func (s *JobSpec) ExcludedColumns() []string
@@ -2231,7 +2251,8 @@ type TaskStatus = model.TaskStatus
 //		DateFormat      string
 //		TimestampFormat string
 //
-//		// Encoding is that of text files without a byte order mark, such as "windows-1252". Empty means UTF-8.
+//		// Encoding is that of text files without a byte order mark, such as "windows-1252". Empty means UTF-8. With
+//		// queries, it can name inputs, as Schema can: "o=latin1,s=cp850".
 //		Encoding string
 //		// CSVHeader states that the first record is the header, whatever it contains.
 //		CSVHeader bool
@@ -2258,6 +2279,9 @@ type TaskStatus = model.TaskStatus
 //		// CSVOutDelimiter is the delimiter of the CSV files that are written; empty means CSVDelimiter.
 //		CSVOutDelimiter string
 //	}
+//
+//	// EncodingOfAll returns Encoding, unless it is for single inputs.
+//	func (o TextOptions) EncodingOfAll() string
 //
 //	// OutDelimiter returns the delimiter that the options state for the output; "" if they state none.
 //	func (o TextOptions) OutDelimiter() string

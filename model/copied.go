@@ -11,8 +11,9 @@ type CopiedColumn struct {
 	Form ColumnForm `json:"form"`
 }
 
-// cellsPrefix has a zero byte, so that no column of a file is mistaken for the cells of another one.
-const cellsPrefix = "\x00cells of "
+// cellsPrefix keeps a column of a file from being mistaken for the cells of another one. Queries have such columns,
+// too, so it must be valid in SQL.
+const cellsPrefix = "__sluice_cells_of_"
 
 // Cells returns the name of the column with the text. It follows the job's own columns in JobConf.InputSchema and
 // JobConf.RecordSchema.

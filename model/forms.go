@@ -27,6 +27,8 @@ type Forms struct {
 	// Marks are the sorted names, in lower case, of the columns that have marked deletes in files of any format, and
 	// that a table does not store. The description of a directory has all such columns among its unstored ones.
 	Marks []string `json:"marks,omitempty"`
+	// Computations are those of the queries that have added rows, the latest ones last.
+	Computations []Computation `json:"computations,omitempty"`
 	// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 	AddsColumns bool `json:"adds_columns,omitempty"`
 	// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.

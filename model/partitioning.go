@@ -46,6 +46,9 @@ type Partitioning struct {
 	// Periods are the frequencies of the columns of PartitionBy that are periods of pandas, "" for others. The names of
 	// their directories contain the texts of pandas, such as 2024Q1, instead of numbers. Empty if there is none.
 	Periods []string `json:"periods,omitempty"`
+	// Spelled are names of existing directories, such as hour=2026-03-02T10%3A00%3A00, that their values get in place of
+	// Sluice's own.
+	Spelled []string `json:"spelled,omitempty"`
 	// NullIfEmpty are the columns of PartitionBy whose empty texts go to the partition of null. In other columns they get
 	// a directory such as team= if KeepsEmptyText is set, and otherwise fail the job. Iceberg always keeps them.
 	NullIfEmpty    []string `json:"null_if_empty,omitempty"`

@@ -57,6 +57,9 @@ func (r *Request) surveyStaged(ctx context.Context, p *Plan, before history) err
 	case stagedRows(s) != r.Result.Rows:
 		return lostResult()
 	}
+	if s, err = s.WithSpelledDirectories(p.handover.Spelled).WithCopiedTypes(p.handover.CopiedTypes); err != nil {
+		return err
+	}
 	if forms := p.handover.Forms; forms != nil {
 		if s, err = s.WithForms(*forms); err != nil {
 			return err

@@ -26,6 +26,7 @@ func MergeForms(base, own, other model.Forms) (merged model.Forms, ok bool) {
 		Marks:       slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.Marks, other.Marks)))),
 		NullIfEmpty: slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.NullIfEmpty, other.NullIfEmpty)))),
 	}
+	merged.Computations = pick(&ok, base.Computations, own.Computations, other.Computations)
 	before := byName(base.Columns)
 	ours, theirs := byName(own.Columns), byName(other.Columns)
 	for name, c := range ours {

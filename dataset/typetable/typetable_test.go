@@ -166,6 +166,16 @@ func schemaOf(s sample) *schema.Schema {
 func writeSample(t *testing.T, s sample) string {
 	t.Helper()
 	sc := schemaOf(s)
+	leaves := []*vector.Vector{parquettest.Vector(t, sc.Column(0), i32(0, 1, 2, 3, 4, 5)[:len(s.values)+1]...)}
+	for _, c := range pq.Leaves(sc)[1:] {
+		leaves = append(leaves, s.column(c))
+	}
+	return writeLeaves(t, sc, leaves)
+}
+
+// writeLeaves creates a Parquet file with a vector for each leaf.
+func writeLeaves(t *testing.T, sc *schema.Schema, leaves []*vector.Vector) string {
+	t.Helper()
 	name := filepath.Join(t.TempDir(), "in.parquet")
 	out, err := os.Create(name)
 	if err != nil {
@@ -176,14 +186,10 @@ func writeSample(t *testing.T, s sample) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range sc.NumColumns() {
+	for _, v := range leaves {
 		cw, err := rg.NextColumn()
 		if err != nil {
 			t.Fatal(err)
-		}
-		v := s.column(sc.Column(i))
-		if i == 0 {
-			v = parquettest.Vector(t, sc.Column(0), i32(0, 1, 2, 3, 4, 5)[:len(s.values)+1]...)
 		}
 		if err := errors.Join(writeLeaf(cw, v), cw.Close()); err != nil {
 			t.Fatal(err)

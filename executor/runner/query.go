@@ -164,18 +164,21 @@ func (r *attempt) encoding() string {
 	return options
 }
 
+// scanOptions are the options of read_parquet. Most writers leave NaN out of the bounds of a row group, and DuckDB
+// would skip a condition that all values between the bounds meet.
+const scanOptions = "hive_partitioning=false, can_have_nan=true"
+
 // stored returns the query for the rows in the files of the table.
 func (t *table) stored() string {
 	names := strings.Join(lists.Of(t.columns, duckdb.Name), ", ")
 	var scans []string
 	if len(t.files) > 0 {
-		scans = append(scans,
-			fmt.Sprintf("SELECT %s FROM read_parquet(%s, hive_partitioning=false)", names, duckdb.List(t.files)))
+		scans = append(scans, fmt.Sprintf("SELECT %s FROM read_parquet(%s, %s)", names, duckdb.List(t.files), scanOptions))
 	}
 	for _, p := range t.parts { // DuckDB skips the other row groups
-		scans = append(scans,
-			fmt.Sprintf("SELECT %s FROM read_parquet(%s, hive_partitioning=false, file_row_number=true) WHERE file_row_number BETWEEN %d AND %d",
-				names, duckdb.Literal(p.path), p.from, p.to-1))
+		scans = append(scans, fmt.Sprintf(
+			"SELECT %s FROM read_parquet(%s, %s, file_row_number=true) WHERE file_row_number BETWEEN %d AND %d",
+			names, duckdb.Literal(p.path), scanOptions, p.from, p.to-1))
 	}
 	return strings.Join(scans, " UNION ALL ")
 }

@@ -101,7 +101,8 @@ func newNode(f arrow.Field, path string, b array.Builder, set *settings, depth i
 		err = n.children([]arrow.Field{dt.ElemField()}, func(int) array.Builder { return b.ValueBuilder() }, set, depth)
 	default:
 		n.shape = shapeOf(f.Type)
-		if raw, ok := b.(*array.ExtensionBuilder); ok && n.shape == rawJSON && set.ToJSON {
+		_, isCells := model.CopiedFrom(f.Name)
+		if raw, ok := b.(*array.ExtensionBuilder); ok && n.shape == rawJSON && (set.ToJSON || isCells) {
 			n.copied = true
 			b = raw.StorageBuilder() // the scanner has checked the text
 		}

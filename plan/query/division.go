@@ -13,10 +13,10 @@ import (
 func (a *analysis) division() (*Division, error) {
 	tables := a.findTables()
 	d := &Division{Query: a.sql, Ordered: a.unchanged.ordered, Result: a.unchanged.result, Note: a.note,
-		Named: a.unchanged.named, KeepsRows: a.unchanged.bound.onlyProjects()}
+		Named: a.unchanged.named, KeepsRows: a.unchanged.bound.onlyProjects(), bound: a.unchanged.bound}
 	d.Origins = originsOf(a.unchanged.bound, len(d.Result), false)
 	d.Sources = originsOf(a.unchanged.bound, len(d.Result), true)
-	d.Copies, d.Compared = copiesOf(a.unchanged.bound, len(d.Result))
+	d.traceCopies()
 	if slices.ContainsFunc(slices.Concat(tables.reads, tables.unread), func(r *read) bool { return a.isFed(r.table.Name) }) {
 		d.NotByRow = a.notByRow()
 	}

@@ -14,6 +14,8 @@ type Origin struct {
 
 	// inside states that the value is only a part of a row or a list that the query builds.
 	inside bool
+	// amount is set if the value is computed from numbers with a unit.
+	amount Amount
 }
 
 // Origins are the columns whose values a column of a result has unchanged. A computed column has none, and one of a
@@ -30,18 +32,26 @@ type tracer struct {
 	lost bool // the plan has an operator whose columns are not known
 	// computes states that the result of a function has the origins of its arguments.
 	computes bool
-	// exact states that the origins also show other values, as a Copy needs it. compared is filled only then.
-	exact    bool
-	compared Origins
+	// exact states that the origins also show other values, as a Copy needs it. The following fields need it.
+	exact bool
+	// visit is called for each operator, with the columns of its inputs.
+	visit func(o *operator, in [][]Origins)
+	// compute, if it is set, returns the origins of an expression that copies no value.
+	compute func(e *expression, in []Origins) Origins
 }
 
 // originsOf returns the origins of each column of a plan that is not optimized; nil if they are not known.
 // With computes, they include the columns from which it is computed.
 func originsOf(plan *operator, numColumns int, computes bool) []Origins {
+	return (&tracer{computes: computes}).trace(plan, numColumns)
+}
+
+// trace returns the origins of each column of a plan, which may be nil; nil if they are not known.
+func (t *tracer) trace(plan *operator, numColumns int) []Origins {
 	if plan == nil {
 		return nil
 	}
-	t := &tracer{ctes: map[uint64][]Origins{}, computes: computes}
+	t.ctes = map[uint64][]Origins{}
 	if columns := t.columns(plan); !t.lost && len(columns) == numColumns {
 		return columns
 	}
@@ -54,6 +64,9 @@ func (t *tracer) columns(o *operator) []Origins {
 		return t.columns(o.Children[1])
 	}
 	in := lists.Of(o.Children, t.columns)
+	if t.exact && len(in) > 0 {
+		t.visit(o, in)
+	}
 	switch o.Type {
 	case "LOGICAL_GET":
 		t.lost = t.lost || (len(in) > 0 && !t.exact)
@@ -70,9 +83,6 @@ func (t *tracer) columns(o *operator) []Origins {
 	if len(in) == 0 {
 		t.lost = true
 		return nil
-	}
-	if t.exact {
-		t.findCompared(o, in)
 	}
 	return t.derived(o, in)
 }

@@ -103,13 +103,19 @@ type Division struct {
 	Origins []Origins
 	// Sources are like Origins, but include the arguments of the functions that compute a column.
 	Sources []Origins
-	// Copies has an element for each column of Result, and Compared has the columns whose values the query sorts or
-	// compares by their order. Both are nil if DuckDB's plan does not show them.
-	Copies   []Copy
-	Compared Origins
-	Why      []string // one line for each decision
+	// Copies has an element for each column of Result. It and the next three fields are nil if DuckDB's plan does not
+	// show them.
+	Copies []Copy
+	// Examined are the columns whose values the query does not only pass on.
+	Examined Origins
+	// Comparisons are the places where it sorts values or compares their order, and Compared has all their columns.
+	Comparisons []Comparison
+	Compared    Origins
+	Why         []string // one line for each decision
 	// Note is something that the user should know, or empty.
 	Note string
+
+	bound *operator // the plan before DuckDB optimizes it; nil if it cannot be read
 }
 
 // Use is how the tasks read a table.

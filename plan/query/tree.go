@@ -447,6 +447,12 @@ func newColumn(name, alias string) expr {
 	return expr{"class": classColumn, "type": "COLUMN_REF", "alias": alias, "column_names": []any{name}}
 }
 
+func newColumnOf(table, name string) expr {
+	e := newColumn(name, "")
+	e["column_names"] = []any{table, name}
+	return e
+}
+
 // newStar returns the * of SELECT *.
 func newStar() expr {
 	return expr{"class": "STAR", "type": "STAR", "alias": "", "relation_name": "", "exclude_list": []any{},
@@ -493,6 +499,59 @@ func (e expr) setFunction(name string) {
 // columnPath returns the lower-case parts of a name such as e.city, and nil for other expressions.
 func (e expr) columnPath() []string {
 	return lists.Of(valuesAt(e, "column_names"), func(name any) string { return strings.ToLower(fmt.Sprint(name)) })
+}
+
+// isStar reports whether an expression is a * or COLUMNS, and isPlainStar whether it is a *.
+func (e expr) isStar() bool      { return e.class() == "STAR" }
+func (e expr) isPlainStar() bool { return e.isStar() && e["columns"] != true && e["expr"] == nil }
+
+// starTable returns the name before the point in a *, or "".
+func (e expr) starTable() string { return textAt(e, "relation_name") }
+
+// starChanges reports whether the EXCLUDE, REPLACE or RENAME of a * names a column.
+func (e expr) starChanges(column string) bool {
+	names := slices.Clone(valuesAt(e, "exclude_list"))
+	for _, key := range []string{"replace_list", "rename_list", "qualified_exclude_list"} {
+		for _, entry := range listAt[object](e, key) {
+			names = append(names, entry["key"], entry["column"], objectAt(entry, "key")["column"])
+		}
+	}
+	return slices.ContainsFunc(names, func(name any) bool { return strings.EqualFold(fmt.Sprint(name), column) })
+}
+
+// excludeFromStar adds a column to the EXCLUDE of a *, and replaceInStar one to its REPLACE.
+func (e expr) excludeFromStar(column string) {
+	e["exclude_list"] = append(valuesAt(e, "exclude_list"), column)
+}
+
+func (e expr) replaceInStar(column string, value expr) {
+	e["replace_list"] = append(valuesAt(e, "replace_list"), object{"key": column, "value": object(value)})
+}
+
+// orderedOperands returns the values that a comparison such as < or BETWEEN puts in order, or the one of an entry of
+// ORDER BY; none for other objects.
+func (e expr) orderedOperands() []expr {
+	var keys []string
+	switch {
+	case e.class() == "COMPARISON" && strings.Contains(e.kind(), "THAN"):
+		keys = []string{"left", "right"}
+	case e.class() == "BETWEEN":
+		keys = []string{"input", "lower", "upper"}
+	case e["null_order"] != nil:
+		keys = []string{"expression"}
+	}
+	return lists.Of(keys, func(key string) expr { return objectAt(e, key) })
+}
+
+// addArgument adds a last argument to a function.
+func (e expr) addArgument(value expr) {
+	e["arguments"] = append(valuesAt(e, "arguments"), object{"name": "", "expression": object(value)})
+}
+
+// become replaces an expression in its tree.
+func (e expr) become(other expr) {
+	clear(e)
+	maps.Copy(e, other)
 }
 
 // canonical returns a text that is equal for expressions that differ only in aliases, positions and the case of

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// WithForms returns the survey of the result of a query that has read text in some forms, or has copied numbers
-// with declared units. The output keeps the forms of its other columns.
+// WithForms returns the survey of the result of a query that has read text in some forms, or has used numbers
+// with units. The output keeps the forms of its other columns.
 func (s *Survey) WithForms(read model.Forms) (_ *Survey, err error) {
 	var forms model.Forms
 	if d := s.Schema.Dataset.Own(); d != nil && s.Job.AddsFiles() {
@@ -20,6 +20,7 @@ func (s *Survey) WithForms(read model.Forms) (_ *Survey, err error) {
 		forms = d.Description.Forms
 	}
 	forms = description.WithSpellings(forms, read)
+	forms.Computations = model.WithComputations(forms.Computations, read.Computations)
 	next := *s
 	next.Forms = &forms
 	if len(read.Declared) > 0 {

@@ -12,13 +12,11 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
-	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/plan/input/footers"
-	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/neighbours"
 )
 
@@ -111,45 +109,4 @@ func (s *Survey) WithBlankColumns(names []string, typ string) *Survey {
 	return s.WithNotes(model.CodeInferredType.Notef("no value was found for column %s, so it is stored as %s: for "+
 		"another type, use an option such as --type %s, or convert these files when a later job asks for it",
 		model.NameSome(lists.Of(names, strconv.Quote)), typ, quote.Word(coltype.Text(names[0], "double"))))
-}
-
-// textInput is how the text of an input of a query was read.
-type textInput struct {
-	options footers.Options
-	listing listing.Listing
-}
-
-// Copy is a column of the result of a query that has the values of a column of an input.
-type Copy struct{ Result, Input string }
-
-// TypesOfInput returns the values of --type with which the columns that a query copies from an input of text get their
-// stored types, where no conversion of the result could do that: for text that looks like numbers or dates, and for
-// columns without a value. s is the survey of the result.
-func (s *Survey) TypesOfInput(input *Survey, copies []Copy) (types []string) {
-	d, own := s.Schema.Dataset, input.Schema.Columns
-	if input.text == nil || d == nil || d.Text() || input.Job.Schema != "" {
-		return nil
-	}
-	for _, c := range copies {
-		stored, at := d.Column(c.Result), own.Root().FieldIndexByName(c.Input)
-		if stored == nil || at < 0 || stored.Type() == schema.Group || own.Root().Field(at).Type() == schema.Group ||
-			!contract.Differ(stored, own.Root().Field(at)) || input.Job.Types.Names(c.Input) || input.footers.InPaths(c.Input) {
-			continue
-		}
-		// The description of a result does not know which columns have values. The footers of neighbours do.
-		seen := &input.footers.Records.Sample
-		isText := declared.IsText(stored) && d.Description.HasValue(stored.Name()) &&
-			(d.IsLent() || slices.Contains(seen.Patterns.Unpadded, c.Input))
-		if isText || (d.IsLent() && hasOnlyNulls(input.footers.Records, c.Input)) {
-			types = lists.AppendNew(types, coltype.Text(c.Input, contract.TypeName(stored)))
-		}
-	}
-	return types
-}
-
-// hasOnlyNulls reports whether the sample of a column has only empty fields, or words such as NA.
-func hasOnlyNulls(rec *footers.Records, column string) bool {
-	onlyWords := func(k model.KnownForm) bool { return k.Basis == model.BasisOpen && k.Spelling == model.Spelling{} }
-	return slices.Contains(rec.Blank, column) || slices.ContainsFunc(rec.Sample.Forms.Columns,
-		func(f model.ColumnForms) bool { return f.Name == column && slices.ContainsFunc(f.Forms, onlyWords) })
 }

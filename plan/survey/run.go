@@ -130,9 +130,6 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	}
 	s.Lacked = lacked
 	s.around = v.around
-	if r.Purpose == schemas.ForQuery && in.IsText() {
-		s.text = &textInput{options: v.read.options, listing: v.files}
-	}
 	if r.Purpose.Writes() {
 		if err := CheckKey(&s.Job, parquet.ColumnNames(s.Schema.Columns)); err != nil {
 			return nil, err

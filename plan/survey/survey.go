@@ -149,7 +149,6 @@ type Survey struct {
 	purpose schemas.Purpose
 	footers *footers.Input     // as they were read
 	around  *neighbours.Choice // nil unless the output can have neighbours
-	text    *textInput         // nil unless it is text that a query reads
 	// outDialect is that of model.JobConf.
 	outDialect *model.OutDialect
 	// ruledOut has the paths of the files that the survey has left out.

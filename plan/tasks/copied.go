@@ -3,13 +3,11 @@ package tasks
 import (
 	"slices"
 
-	arrowparquet "github.com/apache/arrow-go/v18/parquet"
-	"github.com/apache/arrow-go/v18/parquet/schema"
-
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/input/footers"
 )
 
 // copyCells makes the tasks of a job from text to text carry the cells of typed columns to the output files. Only tasks
@@ -28,7 +26,7 @@ func (m *maker) copyCells(conf *model.JobConf) error {
 	if len(conf.Copied) == 0 {
 		return nil
 	}
-	reading, err := withCells(m.schema.Columns, conf)
+	reading, err := footers.AddCells(m.schema.Columns, conf.Format, conf.Copied)
 	if err != nil {
 		return err
 	}
@@ -44,27 +42,10 @@ func (m *maker) copyCells(conf *model.JobConf) error {
 	if conf.InputSchema, err = parquet.EncodeSchema(reading, m.schema.KeyValue); err != nil {
 		return err
 	}
-	own, err := withCells(in.Records.Lane.Parquet, conf)
+	own, err := footers.AddCells(in.Records.Lane.Parquet, conf.Format, conf.Copied)
 	if err != nil {
 		return err
 	}
 	conf.RecordSchema, err = parquet.EncodeSchema(own, nil)
 	return err
-}
-
-// withCells returns a schema with a column of text for each copied column.
-func withCells(sc *schema.Schema, conf *model.JobConf) (_ *schema.Schema, err error) {
-	var text schema.LogicalType = schema.StringLogicalType{}
-	if conf.Format == model.FormatNDJSON {
-		text = schema.JSONLogicalType{}
-	}
-	cells := make(schema.FieldList, len(conf.Copied))
-	for i, c := range conf.Copied {
-		cells[i], err = schema.NewPrimitiveNodeLogical(c.Cells(), arrowparquet.Repetitions.Optional, text,
-			arrowparquet.Types.ByteArray, -1, -1)
-		if err != nil {
-			return nil, err
-		}
-	}
-	return unify.Add(sc, cells)
 }

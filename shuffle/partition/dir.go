@@ -2,6 +2,7 @@ package partition
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -36,6 +37,10 @@ type dirColumn struct {
 	field  *transform.Field
 	result []byte // buffer for a result
 
+	// column is that of leaf, and spelled has the names that its values get in place of their own.
+	column  *schema.Column
+	spelled map[string]string
+
 	// emptyIsNull gives an empty text the partition of null. refuseEmpty, if set, returns the error for one.
 	emptyIsNull bool
 	refuseEmpty func() error
@@ -65,7 +70,8 @@ func newDirColumn(leaf *schema.Column, limit int) (*dirColumn, error) {
 		return nil, model.Failf(model.ReasonUser, "column %s of type %s (%s) has no text form and cannot become a directory",
 			leaf.Name(), leaf.PhysicalType(), leaf.LogicalType())
 	}
-	d := &dirColumn{name: model.DirectoryColumn(leaf.Name()), leaf: l, limit: limit, byDir: map[string]uint32{}}
+	d := &dirColumn{name: model.DirectoryColumn(leaf.Name()), leaf: l, column: leaf, limit: limit,
+		byDir: map[string]uint32{}}
 	// A column name that is not valid in a directory is refused before the first row.
 	_, err = hive.Dir(d.name, nil, true)
 	return d, err
@@ -89,6 +95,23 @@ func (d *dirColumn) setPeriods(frequency string) error {
 	}
 	d.periods = &f
 	return nil
+}
+
+// keepSpellings gives each value the one of some directory names that has it. Names of other columns are ignored.
+func (d *dirColumn) keepSpellings(names []string) {
+	spelled := map[string]string{}
+	for _, name := range names {
+		column, text, null, ok := hive.ParseDir(name)
+		if !ok || null || text == "" || column != d.name || d.field != nil || d.periods != nil {
+			continue
+		}
+		if value, err := hive.Parse(d.column, text); err == nil {
+			if own, err := d.valueName(value); err == nil {
+				spelled[own] = name
+			}
+		}
+	}
+	d.spelled = spelled
 }
 
 // appendText appends the text of a value that is not null.
@@ -235,7 +258,7 @@ func (d *dirColumn) valueName(b []byte) (name string, err error) {
 	if err == nil && len(b) == 0 && d.refuseEmpty != nil {
 		return "", d.refuseEmpty()
 	}
-	return name, err
+	return cmp.Or(d.spelled[name], name), err
 }
 
 // nullName returns the directory name of null.

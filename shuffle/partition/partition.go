@@ -176,6 +176,7 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 		return nil, err
 	}
 	for i, d := range a.dirs {
+		d.keepSpellings(p.Spelled)
 		d.emptyIsNull = slices.Contains(p.NullIfEmpty, p.PartitionBy[i])
 	}
 	if len(p.Dropped()) >= input.Root().NumFields() {

@@ -46,8 +46,6 @@ type Column struct {
 	// example is a text that made the column one of texts: the shortest, of these the first in order.
 	example string
 	digits  digits
-	// unpadded is set by a time for which textvalue.Pattern.LacksZeros is true.
-	unpadded bool
 	// offset is set by a time in another zone than UTC.
 	offset bool
 	// jsonNumber is set by a number of JSON. The forms do not show it, because CSV has the same.
@@ -67,9 +65,6 @@ const maxStructFields = 200
 
 func (c *Column) add(k textvalue.Form, b []byte, f *textvalue.Formats) {
 	c.seen |= form(k)
-	if f != nil && (f.Date != nil || f.Timestamp != nil) && form(k)&anyTime != 0 && !c.unpadded {
-		c.unpadded = f.Date.LacksZeros(b) || f.Timestamp.LacksZeros(b)
-	}
 	if (k == textvalue.FormUTC || k == textvalue.FormUTCNano) && !c.offset {
 		var p *textvalue.Pattern
 		if f != nil {
@@ -183,7 +178,6 @@ func (f *fields) get(name string, limit int) *Column {
 // Merge adds the values of another column. The two may share memory afterwards.
 func (c *Column) Merge(o *Column) {
 	c.seen |= o.seen
-	c.unpadded = c.unpadded || o.unpadded
 	c.offset = c.offset || o.offset
 	c.jsonNumber = c.jsonNumber || o.jsonNumber
 	if o.example != "" {
@@ -227,19 +221,6 @@ func (c *Column) hasStructInMap(inMap bool) bool {
 		}
 	}
 	return (inMap && len(c.fields.names) > 1) || c.elem.hasStructInMap(inMap) || c.fields.values.hasStructInMap(true)
-}
-
-// hasUnpadded reports whether unpadded is set at any depth.
-func (c *Column) hasUnpadded() bool {
-	if c == nil {
-		return false
-	}
-	for _, field := range c.fields.byName {
-		if field.hasUnpadded() {
-			return true
-		}
-	}
-	return c.unpadded || c.elem.hasUnpadded() || c.fields.values.hasUnpadded()
 }
 
 // noValue is the note on a column without a value in the sample.

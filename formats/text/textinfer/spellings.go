@@ -23,8 +23,6 @@ type expected struct {
 	pattern *textvalue.Pattern // nil for booleans
 	seen    seen               // the forms of the values
 	misfit  bool
-	// unpadded is that of Column.
-	unpadded bool
 }
 
 func (t *Texts) expect(s model.Spelling) {
@@ -51,7 +49,6 @@ func (e *expected) add(b []byte) {
 	var ok bool
 	if e.pattern != nil {
 		k, _, ok = e.pattern.Match(b)
-		e.unpadded = e.unpadded || e.pattern.LacksZeros(b)
 	} else {
 		ok = bytes.EqualFold(b, []byte(e.True)) || bytes.EqualFold(b, []byte(e.False))
 	}
@@ -74,7 +71,7 @@ func (e *expected) isIn(s model.Spelling) bool {
 
 // useExpected gives the column the type of the values in an expected spelling, and returns their form.
 func (t *Texts) useExpected(e *expected) model.ColumnForm {
-	t.Column = Column{seen: e.seen, unpadded: e.unpadded}
+	t.Column = Column{seen: e.seen}
 	f := model.ColumnForm{True: e.True, False: e.False, Null: t.nulls}
 	if e.seen == form(textvalue.FormDate) {
 		f.Date = e.Pattern

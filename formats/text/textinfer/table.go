@@ -152,16 +152,11 @@ type Result struct {
 
 // PatternUse describes how the values of a sample fit the patterns of dates and timestamps.
 type PatternUse struct {
-	// Unpadded are the columns with times that a pattern reads only because it accepts numbers without a leading zero.
-	Unpadded []string
 	// Partly has a note for each column that is text because only some of its values are times.
 	Partly []Note
 }
 
 func (u *PatternUse) add(name string, c *Column) {
-	if c.hasUnpadded() {
-		u.Unpadded = append(u.Unpadded, name)
-	}
 	if dt, why := c.Type(); c.seen&anyTime != 0 && dt.ID() == arrow.STRING {
 		u.Partly = append(u.Partly, Note{Column: name, Text: why})
 	}

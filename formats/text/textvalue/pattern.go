@@ -2,7 +2,6 @@ package textvalue
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -10,8 +9,6 @@ import (
 type Pattern struct {
 	text  string
 	elems []elem
-	// padded has the elements without the change of allowOneDigit; nil if that has changed none.
-	padded []elem
 }
 
 // part is the meaning of a pattern's element.
@@ -246,7 +243,6 @@ func strftime(s string) (list []elem, err error) {
 // allowOneDigit lets months, days, hours, minutes and seconds lack a leading zero, as strptime does. A number next to
 // another one keeps its width, because 2024111 would be two dates.
 func (p *Pattern) allowOneDigit() {
-	padded := slices.Clone(p.elems)
 	hasDigits := func(i int) bool {
 		if i < 0 || i == len(p.elems) {
 			return false
@@ -256,7 +252,7 @@ func (p *Pattern) allowOneDigit() {
 	for i := range p.elems {
 		e := &p.elems[i]
 		if e.lo == 2 && e.part != year2 && !hasDigits(i-1) && !hasDigits(i+1) {
-			e.lo, p.padded = 1, padded
+			e.lo = 1
 		}
 	}
 }

@@ -4,28 +4,26 @@ import "testing"
 
 func TestNumbersBetweenSeparatorsMayLackAZero(t *testing.T) {
 	for _, c := range []struct {
-		pattern, text    string
-		fits, lacksZeros bool
+		pattern, text string
+		fits          bool
 	}{
-		{"%m/%d/%Y", "3/7/2024", true, true},
-		{"%m/%d/%Y", "03/07/2024", true, false},
-		{"%m/%d/%Y", "003/7/2024", false, false},
-		{"%-m/%-d/%Y", "3/7/2024", true, false},
-		{"%F %T", "2024-03-07 9:5:1", true, true},
-		{"%d%b%Y", "7Mar2024", true, true},
-		{"%Y%m%d", "2024111", false, false},
-		{"%Y%m%d %H", "20240111 9", true, true},
-		{"%d.%m.%y", "7.3.4", false, false},
-		{"MM/dd/yyyy", "3/7/2024", false, false},
+		{"%m/%d/%Y", "3/7/2024", true},
+		{"%m/%d/%Y", "03/07/2024", true},
+		{"%m/%d/%Y", "003/7/2024", false},
+		{"%-m/%-d/%Y", "3/7/2024", true},
+		{"%F %T", "2024-03-07 9:5:1", true},
+		{"%d%b%Y", "7Mar2024", true},
+		{"%Y%m%d", "2024111", false},
+		{"%Y%m%d %H", "20240111 9", true},
+		{"%d.%m.%y", "7.3.4", false},
+		{"MM/dd/yyyy", "3/7/2024", false},
 	} {
 		p, err := NewPattern(c.pattern)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _, fits := p.Match([]byte(c.text))
-		if lacks := p.LacksZeros([]byte(c.text)); fits != c.fits || lacks != c.lacksZeros {
-			t.Errorf("%s, %s: fits %t and lacks zeros %t, want %t and %t", c.pattern, c.text, fits, lacks, c.fits,
-				c.lacksZeros)
+		if _, _, fits := p.Match([]byte(c.text)); fits != c.fits {
+			t.Errorf("%s, %s: fits %t, want %t", c.pattern, c.text, fits, c.fits)
 		}
 	}
 }

@@ -28,16 +28,6 @@ func (p *Pattern) Match(b []byte) (k Form, year int64, ok bool) {
 	return k, m.year, k != FormText
 }
 
-// LacksZeros reports whether a text fits the pattern only because %d and similar parts also read one digit. Versions
-// before 0.6.0 do not read such a text. p may be nil.
-func (p *Pattern) LacksZeros(b []byte) bool {
-	if p == nil || p.padded == nil {
-		return false
-	}
-	b = trim(b)
-	return !(&Pattern{elems: p.padded}).parse(b, &moment{}) && p.parse(b, &moment{})
-}
-
 func (c *cursor) elems(list []elem, m *moment) bool {
 	for i := range list {
 		if !c.elem(&list[i], m) {

@@ -108,14 +108,22 @@ func (r *recordReader) selects(column string) bool {
 // presentSampleBytes is the text of a file of the output from which its spellings are found.
 const presentSampleBytes = 64 << 10
 
-// presentSpellings returns how the oldest and the newest file of the dataset spell their columns, if that matters.
-// Files that cannot be read show no spelling, because another program may be writing them.
+// presentSpellings is spellingsInDataset if the input has other spellings than the standard ones.
 func (r *recordReader) presentSpellings(ctx context.Context, rec *Records) (map[string]textinfer.Spelled, error) {
 	matters := len(rec.Sample.Converted) > 0
 	for _, s := range rec.Sample.Spelled {
 		matters = matters || s.HasNulls()
 	}
-	if !matters || !r.Dataset.HasFiles() || r.Dataset.Format != model.FormatCSV {
+	if !matters {
+		return nil, nil
+	}
+	return r.spellingsInDataset(ctx)
+}
+
+// spellingsInDataset returns how the oldest and the newest file of the dataset spell their columns. Files that cannot
+// be read show no spelling, because another program may be writing them.
+func (r *recordReader) spellingsInDataset(ctx context.Context) (map[string]textinfer.Spelled, error) {
+	if !r.Dataset.HasFiles() || r.Dataset.Format != model.FormatCSV {
 		return nil, nil
 	}
 	files := lists.Of(r.Dataset.OldestAndNewest(), func(f parquet.Found) record.Source {

@@ -66,10 +66,14 @@ func allNullable(sc *schema.Schema) (*schema.Schema, error) {
 // withCopiedTypes returns the columns of the output with the types of the values that the job copies as text. Later
 // jobs must convert the values of such a column, as one job for all files would.
 func (d *describer) withCopiedTypes(sc *schema.Schema) (*schema.Schema, error) {
-	if d.schema.Input.Records == nil || len(d.schema.Input.Records.CopiedAsText) == 0 {
+	copied := d.schema.CopiedAsText
+	if d.schema.Input.Records != nil {
+		copied = d.schema.Input.Records.CopiedAsText
+	}
+	if len(copied) == 0 {
 		return sc, nil
 	}
-	typed, err := arrowlane.ToParquet(arrow.NewSchema(d.schema.Input.Records.CopiedAsText, nil))
+	typed, err := arrowlane.ToParquet(arrow.NewSchema(copied, nil))
 	if err != nil {
 		return nil, err
 	}

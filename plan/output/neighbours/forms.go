@@ -35,6 +35,7 @@ func (c *Choice) forms(ctx context.Context, d *existing.DataSet) (all model.Form
 	for _, p := range slices.Backward(parts) {
 		theirs := p.Description.Forms
 		maps.Copy(all.Declared, theirs.Declared)
+		all.Computations = model.WithComputations(all.Computations, theirs.Computations)
 		all.AddsColumns = all.AddsColumns || theirs.AddsColumns
 		if readsFeed && (p.isDay || (p == above && !s.hasNames(c.parts[0].level))) {
 			all = description.WithSpellings(all, theirs)

@@ -119,11 +119,16 @@ func refusalOfOrder(leaf source, values []string, does string) error {
 	if len(list) > maxListedBytes {
 		list = "[CATEGORIES]"
 	}
-	name := strings.Join(lists.Of(strings.Split(declared.Path(leaf.node), "."), duckdb.Name), ".")
-	if declared.Top(leaf.node) == leaf.node {
-		name = duckdb.Name(leaf.node.Name())
-	}
+	name := nameInSQL(leaf.node)
 	return model.Failf(model.ReasonUser, "%s has ordered categories, and the query %s them as text, which has another "+
 		"order: use list_position(%s, %s) for theirs, or add --type %s for the alphabet", leaf, does, list, name,
 		shell.Join(declared.OptionFor(leaf.node, "string")))
+}
+
+// nameInSQL returns the expression for a column or a field.
+func nameInSQL(n schema.Node) string {
+	if declared.Top(n) == n {
+		return duckdb.Name(n.Name())
+	}
+	return strings.Join(lists.Of(strings.Split(declared.Path(n), "."), duckdb.Name), ".")
 }

@@ -122,7 +122,11 @@ type resultTypes struct {
 
 // surveyWithTypes fits the result of the last step to the output, with the types of the columns that it copies.
 func (j *Queries) surveyWithTypes(ctx context.Context, last *step) (*survey.Survey, error) {
-	s, changed, refusal := j.surveyAs(ctx, last, true)
+	all, err := j.takesTypesOfInputs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s, changed, refusal := j.surveyAs(ctx, last, all)
 	if refusal == nil || !changed || !isUsers(refusal) {
 		return s, refusal
 	}
@@ -131,6 +135,24 @@ func (j *Queries) surveyWithTypes(ctx context.Context, last *step) (*survey.Surv
 		return s, nil
 	}
 	return nil, refusal
+}
+
+// takesTypesOfInputs reports whether the output gets other types than DuckDB's. A table does so only if it has bytes
+// of a fixed length, to which nothing else is converted.
+func (j *Queries) takesTypesOfInputs(ctx context.Context) (bool, error) {
+	hasFixed := func(sc *schema.Schema) bool {
+		return sc != nil && slices.ContainsFunc(parquet.Leaves(sc), func(c *schema.Column) bool {
+			return c.PhysicalType() == arrowparquet.Types.FixedLenByteArray && c.LogicalType().IsNone()
+		})
+	}
+	if j.output.Kind != output.Table {
+		return true, nil
+	}
+	if !slices.ContainsFunc(j.Inputs(), func(in *survey.Survey) bool { return hasFixed(in.Schema.Columns) }) {
+		return false, nil
+	}
+	stored, err := j.output.StoredColumns(ctx, j.config.FS, &j.job)
+	return hasFixed(stored), err
 }
 
 // surveyAs is one try of surveyWithTypes. Without all, only geometries keep their meaning. changed reports that the
@@ -243,7 +265,7 @@ func (j *Queries) takeType(t *resultTypes, last *step, column int, all bool) err
 		return err
 	}
 	isText := func(s source) bool { return j.inputs[s.table].Schema.Input.IsText() }
-	if c.Computed || !found || len(from) == 0 || slices.ContainsFunc(from, isText) || j.output.Kind == output.Table {
+	if c.Computed || !found || len(from) == 0 || slices.ContainsFunc(from, isText) {
 		return nil
 	}
 	first := stated[0]
@@ -257,7 +279,7 @@ func (j *Queries) takeType(t *resultTypes, last *step, column int, all bool) err
 		t.takeLeaves(own, from)
 	}
 	differs := slices.ContainsFunc(stated, func(s filemeta.Stated) bool { return !s.Same(first) })
-	if first.IsZero() || differs || (!all && !first.IsGeometry()) ||
+	if first.IsZero() || differs || j.output.Kind == output.Table || (!all && !first.IsGeometry()) ||
 		(first.HasCategories() && slices.ContainsFunc(from, j.isGivenType)) {
 		return nil
 	}

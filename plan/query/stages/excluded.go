@@ -28,11 +28,14 @@ func (f *feed) needed(ctx context.Context, c Config, job compiled.Job, out outpu
 	if err != nil {
 		return n, err
 	}
-	if err = j.bind(ctx, nil); isBindingError(err) && j.known != nil {
+	if err = j.bind(ctx); isBindingError(err) && j.known != nil {
 		j, err = f.guessTypes(ctx, j, err)
 	}
 	if _, isBound := errors.AsType[*lackingNewFiles](err); err != nil && !isBound {
 		return n, err
+	}
+	if j.ordersDirectoriesByCharacters(f.Input, files) { // the next look compares them as dates
+		return n, nil
 	}
 	var uses []query.Use
 	for _, s := range j.steps {

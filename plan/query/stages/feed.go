@@ -1,6 +1,7 @@
 package stages
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -47,7 +48,7 @@ func lookAtFeed(ctx context.Context, c Config, job compiled.Job, out output.Outp
 		if f.files.Nothing != "" {
 			return &Queries{Result: f.files}, nil
 		}
-		j, err := lookAtNeeded(ctx, c, job, out, f, nil)
+		j, err := lookAtNeeded(ctx, c, job, out, f)
 		if isBindingError(err) && j != nil && j.known != nil {
 			j, err = f.guessTypes(ctx, j, err)
 		}
@@ -71,7 +72,7 @@ func lookAtNewFiles(ctx context.Context, c Config, job compiled.Job, out output.
 	}
 	ofList := survey.Request{FS: c.FS, Job: job.WithoutQueries(), Purpose: schemas.ForQuery}
 	ofList.Job.Widen = false // a table would refuse it
-	f.files, err = surveyInput(f.Input, job.QueryInput(f.Input), job.Stages,
+	f.files, err = surveyInput(f.Input, c.reading.inputOf(&job, f.Input), job.Stages,
 		func(reading compiled.Job) (*survey.Survey, error) {
 			f.Request.Job = reading
 			return input.NewFilesFor(ctx, ofList, out, f.Query)
@@ -102,7 +103,7 @@ func (j *Queries) addNewFiles(ctx context.Context) (_ query.Table, err error) {
 			return query.Table{}, err
 		}
 	}
-	return j.addInput(j.feed.Input, s)
+	return j.addInput(ctx, j.feed.Input, s)
 }
 
 // fedTables returns the input with new files, and the steps so far whose rows come from it.
@@ -150,8 +151,8 @@ func (j *Queries) takeReadList() error {
 		run.Dir = landing.TableDir(t.Snapshot, j.job.ReadList)
 	}
 	j.Result.Landing = run
-	files := *j.toRemember()
-	files.Schema = new(*files.Schema)
+	files := *cmp.Or(j.inferred, j.toRemember())
+	files.Schema, files.Landing = new(*files.Schema), run
 	files.Schema.Binding = j.boundByOutput(j.feed.Input)
 	notes, err := j.feed.Remember(&files, j.valuesRead(j.feed.Input))
 	j.Notes = append(j.Notes, notes...)
@@ -167,5 +168,6 @@ func (j *Queries) valuesRead(input string) (names []string) {
 			}
 		}
 	}
-	return names
+	cells := j.config.reading.cells[input]
+	return append(lists.Without(names, lists.Of(cells, cellsOf)), lists.Without(cells, names)...)
 }

@@ -13,11 +13,11 @@ import (
 
 // keepForms lets the output store the forms of the text that the programs read, so that the next append reads its text
 // in the same way. Other columns are left out: their values cannot change the result, so they must not refuse a file.
-// It also stores the units of the result.
-func (j *Queries) keepForms(columns []inputColumn) error {
+// It also stores the units of the result, and the types of its cells.
+func (j *Queries) keepForms() error {
 	byName := map[string]model.ColumnForms{}
-	var read model.Forms
-	for _, c := range columns {
+	read := model.Forms{Computations: j.computed}
+	for _, c := range j.columnsRead() {
 		if !c.input.Schema.Input.IsText() {
 			continue
 		}
@@ -47,7 +47,8 @@ func (j *Queries) keepForms(columns []inputColumn) error {
 	if len(units) > 0 {
 		read.Declared = units
 	}
-	if !reflect.ValueOf(read).IsZero() {
+	j.passed.CopiedTypes = j.copiedTypes
+	if j.Result, err = j.Result.WithCopiedTypes(j.copiedTypes); err == nil && !reflect.ValueOf(read).IsZero() {
 		j.passed.Forms = &read
 		j.Result, err = j.Result.WithForms(read)
 	}
@@ -78,6 +79,9 @@ func sortedUnion(a, b []string) []string {
 
 // noteUnusedPatterns adds a note for a format of dates or timestamps that applies to no input and not to the result.
 func (j *Queries) noteUnusedPatterns() {
+	if j.ordersDates {
+		return
+	}
 	names := slices.Sorted(maps.Keys(j.inputs))
 	all := lists.Of(names, func(name string) *schemas.Schema { return j.inputs[name].Schema })
 	for _, n := range schemas.PatternNotes(&j.job, append(all, j.Result.Schema)...) {

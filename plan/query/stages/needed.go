@@ -23,8 +23,7 @@ const maxBindings = 3
 
 // lookAtNeeded binds the queries to the files that they need, and surveys their result. If they cannot be bound, the
 // job is returned too, with its inputs.
-func lookAtNeeded(ctx context.Context, c Config, job compiled.Job, out output.Output, fed *feed,
-	types map[string][]string) (*Queries, error) {
+func lookAtNeeded(ctx context.Context, c Config, job compiled.Job, out output.Output, fed *feed) (*Queries, error) {
 	needed := firstNeeds(&job)
 	var withSample error
 	for try := 1; ; try++ {
@@ -32,7 +31,7 @@ func lookAtNeeded(ctx context.Context, c Config, job compiled.Job, out output.Ou
 		if err != nil {
 			return nil, err
 		}
-		err = j.bind(ctx, types)
+		err = j.bind(ctx)
 		switch {
 		case err != nil && j.leavesOutFiles() && isUsers(err): // they can have a column that the query names
 			withSample, needed = err, nil

@@ -1,12 +1,10 @@
 package stages
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/plan/query"
-	"github.com/sluice-engine/sluice/plan/survey"
 )
 
 // origins returns the columns of the inputs whose values a column of a step has unchanged, also through earlier steps.
@@ -40,26 +38,4 @@ func (j *Queries) trace(s *step, column int, of func(*query.Division) []query.Or
 		}
 	}
 	return found
-}
-
-// typesOfPartitions returns, for each input of text, the values of the option type with which the columns that the
-// result copies get their stored types. Other columns keep the types that the query gives
-// them.
-func (j *Queries) typesOfPartitions() map[string][]string {
-	last := j.steps[len(j.steps)-1]
-	copies := map[string][]survey.Copy{}
-	for i, c := range last.division.Result {
-		for _, o := range j.origins(last, i) {
-			if len(o.Path) == 1 && o.Table != j.job.NewInput {
-				copies[o.Table] = append(copies[o.Table], survey.Copy{Result: c.Name, Input: o.Path[0]})
-			}
-		}
-	}
-	types := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(copies)) {
-		if taken := j.Result.TypesOfInput(j.inputs[name], copies[name]); len(taken) > 0 {
-			types[name] = taken
-		}
-	}
-	return types
 }

@@ -10,6 +10,7 @@
 // A query that cannot be divided, or need not be (onetask.go), has one task that reads the datasets.
 //
 // With --new, one input has only its new files: see feed.go. Some jobs only stage their result: see staging.go.
+// reading.go has the reasons for which the inputs are read in another way than they would be without the queries.
 package stages
 
 import (
@@ -38,7 +39,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input"
 	"github.com/sluice-engine/sluice/plan/input/footers"
@@ -71,6 +71,8 @@ type Config struct {
 	TaskBytes int64
 	// Now is the time that functions such as now() return.
 	Now time.Time
+
+	reading reading
 }
 
 // maxWhole is the largest size of the datasets that every task reads, and maxWholeToDivide that for a query that one
@@ -107,6 +109,9 @@ type Queries struct {
 	unfitTypes []*footers.TypeError
 	// kept has the sources of the columns of the result that get a type from metadata, by their names.
 	kept map[string][]source
+	// misfit states that the output has refused the result, so that Result is nil.
+	misfit bool
+	findings
 	// These maps are filled on demand, by input or by leaf.
 	stated     map[string]*filemeta.Statements
 	ordered    map[string]map[schema.Node]bool
@@ -146,23 +151,9 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 	if err != nil {
 		return nil, err
 	}
-	var j *Queries
-	if job.NewInput != "" {
-		j, err = lookAtFeed(ctx, c, job, out)
-	} else {
-		j, err = lookAtNeeded(ctx, c, job, out, nil, nil)
-		if isBindingError(err) && j != nil {
-			err = j.withUntyped(err)
-		}
-	}
+	j, err := look(ctx, c, job, out)
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
-	}
-	if types := j.typesOfPartitions(); len(types) > 0 {
-		// A query can need the type that the sample shows, as zip > 5 does.
-		if typed, err := lookAtNeeded(ctx, c, job, out, j.feed, types); err == nil {
-			j = typed
-		}
 	}
 	if !job.StagesResult() { // otherwise its survey has done that
 		if j.Result, err = j.Result.WithComparison(ctx); err != nil {
@@ -188,15 +179,15 @@ func formsOf(ctx context.Context, c Config, job compiled.Job, out output.Output)
 	return sync.OnceValues(func() (footers.OutputForms, error) { return out.Forms(ctx, c.FS, &job) })
 }
 
-// bind reads the footers of the inputs, some of which get further values of the option type, and analyses the queries.
-func (j *Queries) bind(ctx context.Context, types map[string][]string) error {
+// bind reads the footers of the inputs, and analyses the queries.
+func (j *Queries) bind(ctx context.Context) error {
 	job := &j.job
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(job.Inputs)) {
 		if name == job.NewInput {
 			continue
 		}
-		t, err := j.lookAtInput(ctx, name, types[name])
+		t, err := j.lookAtInput(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -213,8 +204,9 @@ func (j *Queries) bind(ctx context.Context, types map[string][]string) error {
 	if job.AsOf != "" && !j.readsTable() {
 		return input.NoTableAsOf()
 	}
-	for i := range job.Stages {
-		t, err := j.analyse(ctx, job.Stages[i], tables, job.Stages[i+1:])
+	stages := j.config.reading.stagesOf(job)
+	for i := range stages {
+		t, err := j.analyse(ctx, stages[i], tables, stages[i+1:])
 		if err != nil {
 			return cmp.Or(j.checkTypes(nil), err) // a misspelt type can be the cause
 		}
@@ -241,6 +233,7 @@ func (j *Queries) fitResult(ctx context.Context) error {
 	}
 	result, err := j.surveyWithTypes(ctx, last)
 	if err != nil {
+		j.misfit = isUsers(err)
 		return err
 	}
 	j.Result = result
@@ -249,11 +242,8 @@ func (j *Queries) fitResult(ctx context.Context) error {
 		j.Result.Job.Compression = codecOf(&result.Job, j.inputs)
 		j.noteMeanings(columns)
 		j.noteValueless(last)
-		j.noteNanoseconds(last)
-		j.noteUnusedPatterns()
-		err = j.keepForms(columns)
 	}
-	return err
+	return nil
 }
 
 // surveyResult fits the result of the last step to the output.
@@ -278,7 +268,7 @@ func (j *Queries) readsTable() bool {
 
 // inputJob returns the job that reads an input.
 func (j *Queries) inputJob(name string) compiled.Job {
-	job := j.job.QueryInput(name)
+	job := j.config.reading.inputOf(&j.job, name)
 	if j.config.TaskBytes > 0 {
 		job.SplitSize, job.OpenCost = model.Size(j.config.TaskBytes), 1
 	}
@@ -291,14 +281,13 @@ func mentions(stages []model.StageSpec, word string) bool {
 	return slices.ContainsFunc(stages, func(s model.StageSpec) bool { return found.MatchString(s.SQL) })
 }
 
-func (j *Queries) lookAtInput(ctx context.Context, name string, types []string) (query.Table, error) {
+func (j *Queries) lookAtInput(ctx context.Context, name string) (query.Table, error) {
 	job := j.inputJob(name)
-	job.Types = job.Types.With(coltype.ParseAll(types, coltype.Stored)...)
 	if len(job.Input) == 1 && !job.MergeSchema { // the files of a dataset with a description are one table
 		job.MergeSchema = existing.IsDescribed(ctx, j.config.FS, job.Input[0])
 	}
 	s, err := surveyInput(name, job, j.job.Stages, func(job compiled.Job) (*survey.Survey, error) {
-		return j.lookWithTypes(ctx, job, j.needed[name])
+		return j.lookWithTypes(ctx, job, name)
 	})
 	if err != nil && j.job.SharesSchema() && ctx.Err() == nil {
 		err = fmt.Errorf("%w; --schema applies to every input, unless you name one: --schema NAME=FILE", err)
@@ -306,7 +295,7 @@ func (j *Queries) lookAtInput(ctx context.Context, name string, types []string) 
 	if err != nil {
 		return query.Table{}, err
 	}
-	return j.addInput(name, s)
+	return j.addInput(ctx, name, s)
 }
 
 // surveyInput returns the survey of an input that some stages read. look makes it for the options of a job.
@@ -335,7 +324,12 @@ func surveyInput(name string, job compiled.Job, stages []model.StageSpec,
 }
 
 // addInput makes the files of a survey a table of the queries.
-func (j *Queries) addInput(name string, s *survey.Survey) (query.Table, error) {
+func (j *Queries) addInput(ctx context.Context, name string, s *survey.Survey) (_ query.Table, err error) {
+	if cells := j.config.reading.cells[name]; len(cells) > 0 {
+		if s, err = s.WithCells(ctx, cells); err != nil {
+			return query.Table{}, err
+		}
+	}
 	j.inputs[name] = s
 	j.Notes = append(j.Notes, s.Notes...)
 	path := filepath.Join(j.config.TempDir, fmt.Sprintf("input-%d.parquet", len(j.inputs)))

@@ -2,10 +2,16 @@ package stages
 
 import (
 	"context"
+	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input"
@@ -20,6 +26,10 @@ import (
 type Passed struct {
 	// Forms is the argument of survey.Survey.WithForms; nil if there are none.
 	Forms *model.Forms `json:"forms,omitempty"`
+	// Spelled is the argument of survey.Survey.WithSpelledDirectories.
+	Spelled []string `json:"spelled,omitempty"`
+	// CopiedTypes is the argument of survey.Survey.WithCopiedTypes.
+	CopiedTypes []string `json:"copied_types,omitempty"`
 	// AsText is that of compiled.Job.FromStaged.
 	AsText []string `json:"as_text,omitempty"`
 	// CSVCells is that of compiled.Result.
@@ -81,5 +91,35 @@ func (j *Queries) Into(ctx context.Context, dir string) (*Queries, Passed, error
 	}
 	into.Result = result.WithRows(last.rows)
 	into.Result.Job.Compression = codecOf(&result.Job, j.inputs) // the output keeps it, unless it has its own
+	j.passed.Spelled = j.spelledDirectories()
 	return &into, j.passed, nil
+}
+
+// spelledDirectories returns the names of the directories of the output that the queries read, and that Sluice would
+// spell in another way. A row that an update puts back must not get a second directory for its value.
+func (j *Queries) spelledDirectories() []string {
+	isOther := map[string]bool{}
+	for _, input := range j.job.OwnInputs {
+		sc := j.inputs[input].Schema
+		for _, file := range sc.Input.RelPaths() {
+			for name := range strings.SplitSeq(path.Dir(file), "/") {
+				if _, seen := isOther[name]; !seen && sc.Input.Table == nil {
+					isOther[name] = isRespelled(name, sc.Columns)
+				}
+			}
+		}
+	}
+	return lists.Filter(slices.Sorted(maps.Keys(isOther)), func(name string) bool { return isOther[name] })
+}
+
+// isRespelled reports whether the value of a directory would get another name with its type among some columns.
+func isRespelled(dir string, columns *schema.Schema) bool {
+	column, text, null, ok := hive.ParseDir(dir)
+	at := columns.Root().FieldIndexByName(column)
+	if !ok || null || at < 0 {
+		return false
+	}
+	own, err := hive.Dir(column, []byte(text), false)
+	leaf, isFlat := columns.Root().Field(at).(*schema.PrimitiveNode)
+	return err == nil && isFlat && (own != dir || !hive.Spells(leaf, text))
 }

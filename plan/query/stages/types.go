@@ -30,11 +30,11 @@ func (j *Queries) makesText(c query.Column) bool {
 }
 
 // lookWithTypes returns the survey of an input with the types that apply to it.
-func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, needed string) (*survey.Survey, error) {
+func (j *Queries) lookWithTypes(ctx context.Context, job compiled.Job, name string) (*survey.Survey, error) {
 	for {
 		// An input is not fitted to the output, even if that is a table: only the result must have its columns.
-		r := survey.Request{FS: j.config.FS, Job: job, Purpose: schemas.ForQuery, QueryForms: j.forms, Needed: needed,
-			AllFooters: j.job.AddsColumns()}
+		r := survey.Request{FS: j.config.FS, Job: job, Purpose: schemas.ForQuery, QueryForms: j.forms,
+			Needed: j.needed[name], AllFooters: j.job.AddsColumns(), Feed: j.config.reading.units[name]}
 		s, err := input.SurveyFor(ctx, r, output.Files(j.output.Dir))
 		unfit := new(footers.TypeError)
 		if !errors.As(err, &unfit) || !job.Types.Has(unfit.Option) ||

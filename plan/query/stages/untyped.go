@@ -168,7 +168,7 @@ func (f *feed) guessTypes(ctx context.Context, j *Queries, refusal error) (*Quer
 		}))
 	}
 	f.guessed = coltype.ParseAll(options, coltype.Late)
-	return lookAtNeeded(ctx, j.config, j.job, j.output, f, nil)
+	return lookAtNeeded(ctx, j.config, j.job, j.output, f)
 }
 
 // chooseType adds the first type to chosen with which the queries accept one of some leaves, if there is one.

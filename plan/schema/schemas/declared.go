@@ -36,6 +36,7 @@ func (d *Declared) AddTo(forms, before model.Forms) model.Forms {
 	if d.Before == nil && len(d.after) == 0 { // a job that replaces its input
 		forms.Declared = before.Declared
 	}
+	forms.Computations = model.WithComputations(before.Computations, forms.Computations)
 	forms.Types = slices.Concat(declared.Without(before.Types, d.typed.Texts()), d.options.Texts())
 	return forms
 }

@@ -65,6 +65,8 @@ type Schema struct {
 	NullLists []string
 	// Binding states that the later files of a query's input must have the types in KeyValue, too.
 	Binding bool
+	// CopiedAsText is that of footers.Records for the result of a query.
+	CopiedAsText []arrow.Field
 	// Result is Options.Result.
 	Result Result
 	// Feed is Options.Feed.

@@ -509,6 +509,8 @@ type Partitioning struct {
 	// Least number of buckets over which the numbered partitions of all directories are spread; 0 means that the bucket
 	// is the number.
 	Spread int64 `protobuf:"varint,153,opt,name=spread" json:"spread,omitempty"`
+	// Names of existing directories that their values get in place of Sluice's own.
+	Spelled []string `protobuf:"bytes,240,rep,name=spelled" json:"spelled,omitempty"`
 	// The columns in partition_by whose empty texts go to the partition of null.
 	NullIfEmpty []string `protobuf:"bytes,270,rep,name=null_if_empty,json=nullIfEmpty" json:"null_if_empty,omitempty"`
 	// Whether the empty texts of other columns get a directory of their own. Otherwise they fail the task.
@@ -741,6 +743,13 @@ func (x *Partitioning) GetSpread() int64 {
 		return x.Spread
 	}
 	return 0
+}
+
+func (x *Partitioning) GetSpelled() []string {
+	if x != nil {
+		return x.Spelled
+	}
+	return nil
 }
 
 func (x *Partitioning) GetNullIfEmpty() []string {
@@ -3453,7 +3462,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xaf\a\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xca\a\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3487,7 +3496,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\x12/\n" +
 	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\x12\x13\n" +
 	"\x04band\x18\xef\x04 \x01(\x03R\x04band\x12\x17\n" +
-	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\x12#\n" +
+	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\x12\x19\n" +
+	"\aspelled\x18\xf0\x01 \x03(\tR\aspelled\x12#\n" +
 	"\rnull_if_empty\x18\x8e\x02 \x03(\tR\vnullIfEmpty\x12)\n" +
 	"\x10keeps_empty_text\x18\x8f\x02 \x01(\bR\x0ekeepsEmptyText\"_\n" +
 	"\x05Curve\x12\x12\n" +
