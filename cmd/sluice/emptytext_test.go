@@ -171,3 +171,21 @@ func TestAQueryTreatsAnEmptyTextLikeAnyJob(t *testing.T) {
 		s.wantTeams("mart", `1,""`, "2,", "3,a")
 	}
 }
+
+func TestAnOverwriteInPlaceRemembersNullIf(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newSettingsScene(t, 1)
+	s.write("in.json", allTeams)
+	s.must("repartition in.json --out both --write-partition-columns" + byNullIf)
+	s.must("repartition both --out both --mode overwrite --compression zstd")
+	s.wantDirs("both", nullTeam, "team=a")
+
+	s.must("repartition in.json --out mart" + byNullIf)
+	s.must(`query "select id, replace(team, 'a', '') as team from t" --input t=mart --out mart --mode overwrite`)
+	s.wantTeams("mart", "1,", "2,", "3,")
+
+	s.check(os.Rename("mart/"+nullTeam, "mart/team=")) // as if another program had written it
+	s.must("repartition mart --out mart --mode overwrite --compression zstd")
+	s.must("repartition in.json --out mart --mode append")
+	s.wantTeams("mart", `1,""`, `2,""`, `3,""`, `1,""`, "2,", "3,a")
+}

@@ -28,7 +28,10 @@ func PartitionBy(ctx context.Context, fsys vfs.FS, dir string,
 	}
 	columns := d.Description.PartitionNames()
 	isStored := func(column string) bool { return d.Description.Schema.Root().FieldIndexByName(column) >= 0 }
-	return d.asOptions(columns), slices.ContainsFunc(columns, isStored), nil
+	if by = d.asOptions(columns); len(by) > 0 && !job.AddsFiles() {
+		by, err = withStoredNullIf(ctx, fsys, dir, by)
+	}
+	return by, slices.ContainsFunc(columns, isStored), err
 }
 
 // PartitionByInPlace is PartitionBy for a job that overwrites its output from itself. The columns get the names that
@@ -61,7 +64,8 @@ func PartitionByInPlace(ctx context.Context, fsys vfs.FS, dir string,
 		return !isRule && isDropped(text)
 	})
 	isStored := func(column string) bool { return slices.Contains(stored, column) }
-	return by, slices.ContainsFunc(hive.Names(files[0].RelPath), isStored), nil
+	by, err = withStoredNullIf(ctx, fsys, dir, by)
+	return by, slices.ContainsFunc(hive.Names(files[0].RelPath), isStored), err
 }
 
 // PartitionByOfReplaced is PartitionBy for a job that replaces all files of its output, and may rename columns. It
