@@ -13,6 +13,13 @@ const (
 	InputPart = "{input}"
 )
 
+// KeptName is the pattern that a plan chooses if each input file becomes one file with the same name. Until the old file
+// is gone, the new one has a dot and the UUID before its ending. Users cannot give this pattern. It is durable.
+const KeptName FileName = "{name}.{uuid}"
+
+// NamesAfterInput reports whether each task reads one file, after which it names its own.
+func (p FileName) NamesAfterInput() bool { return p.HasInput() || p == KeptName }
+
 // HasValue reports whether each value of the partition column gets files in place of a directory.
 func (p FileName) HasValue() bool { return strings.Contains(string(p), ValuePart) }
 

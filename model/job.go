@@ -329,7 +329,7 @@ type JobSpec struct {
 	// Unify makes a compaction write all files again that lack a column or a field of their dataset, or that Spark
 	// misreads.
 	Unify bool `json:"unify,omitempty"`
-	// DropFileNames permits a compaction to merge files whose names are data, such as ACME.parquet or 2026-03-01.parquet.
+	// DropFileNames permits a job to merge files whose names are data, such as ACME.parquet or 2026-03-01.parquet.
 	DropFileNames bool `json:"drop_file_names,omitempty"`
 
 	// Pool is the pool of the job on a cluster. Pools with running jobs get equal shares of the threads, and so do
@@ -584,8 +584,8 @@ func (s *JobSpec) Validate() error {
 	if s.Unify && s.Mode != ModeCompact && !s.Compact {
 		bad("unify", "it is an option of compactions: use `sluice compact --unify`, or add --compact to a job with --new")
 	}
-	if s.DropFileNames && (s.Mode != ModeCompact || s.ChangesRows()) {
-		bad("drop_file_names", "it is only for a compaction that merges files: remove it")
+	if s.DropFileNames && (s.Deletes() || (s.Mode == ModeCompact && s.ChangesRows())) {
+		bad("drop_file_names", "it is only for a job that merges files, and this one keeps their names: remove it")
 	}
 	s.validateReplaced(bad)
 	if s.Widen && s.Mode != ModeAppend && s.Mode != ModeOverwritePartitions {

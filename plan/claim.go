@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/output/describe"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
@@ -87,7 +88,11 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	case listed.Nothing != "":
 		*j = layout.Job{Nothing: listed.Nothing}
 		return err
-	case err != nil || listed.Out == "":
+	case err != nil:
+		return err
+	case listed.Out == "": // the job can still replace a single file
+		notes, err := p.checkLoss(ctx, fsys, listed, &j.Replacement)
+		j.Notes = append(j.Notes, notes...)
 		return err
 	case p.missesFiles(listed.Old):
 		return changedSinceQueries(&p.Job)
@@ -108,17 +113,11 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	}
 	var notes model.Notes
-	if j.Replacement, notes, err = r.replacement(p, listed); err != nil {
+	if j.Replacement, notes, err = r.replacement(ctx, fsys, p, listed); err != nil {
 		return err
 	}
 	j.Notes = append(j.Notes, notes...)
 	if err := r.watchNeighbours(ctx, fsys, p); err != nil {
-		return err
-	}
-	if err := replace.CheckNamedByValue(ctx, fsys, &p.Job, listed.Out, &j.Replacement); err != nil {
-		return err
-	}
-	if err := p.checkOverwrittenFiles(ctx, fsys, listed.Out); err != nil {
 		return err
 	}
 	j.Notes = append(j.Notes, replace.LostPartitioning(&p.Job, listed.Old)...)
@@ -161,11 +160,27 @@ func replacedNames(p *Plan, listed publish.Prepared) (replace.Names, error) {
 	if !p.Job.OverwritesByName() || len(publish.Content(listed.Old)) == 0 {
 		return replace.Names{}, nil
 	}
-	inputs := []*survey.Survey{p.Survey}
+	return replace.NamesOf(&p.Tasks, p.Files()), guard.NoInputIn(&p.Job, p.inputs())
+}
+
+// inputs returns the surveys of the files that a job reads.
+func (p *Plan) inputs() []*survey.Survey {
 	if p.queries != nil {
-		inputs = p.queries.Inputs()
+		return p.queries.Inputs()
 	}
-	return replace.NamesOf(&p.Tasks, p.Files()), guard.NoInputIn(&p.Job, inputs)
+	return []*survey.Survey{p.Survey}
+}
+
+// checkLoss passes a replacement through the gate.
+func (p *Plan) checkLoss(ctx context.Context, fsys vfs.FS, listed publish.Prepared,
+	gone *layout.Replacement) (model.Notes, error) {
+	old := &p.request.OldFile
+	return loss.Check(ctx, fsys, loss.Change{
+		Survey: p.Survey, Given: &p.given, Inputs: p.inputs(), AwaitsRows: p.queries != nil,
+		NewRows: func() int64 { return newRows(ctx, p.Survey) },
+		Dir:     listed.Out, Old: listed.Old, Replacement: gone,
+		File: loss.File{Found: old.Found, Input: old.Input, AllowsLoss: old.AllowsLoss},
+	})
 }
 
 // placeEmptyFile chooses the partition that gets a file if the job leaves its output without rows.
@@ -223,12 +238,18 @@ func (r *Request) list(ctx context.Context, fsys vfs.FS, p *Plan) (listed publis
 
 // replacement returns the plain files that a job removes, and refuses one that could not remove them. After the commit
 // it would be too late: the output would have both the old and the new rows.
-func (r *Request) replacement(p *Plan, listed publish.Prepared) (layout.Replacement, model.Notes, error) {
+func (r *Request) replacement(ctx context.Context, fsys vfs.FS, p *Plan,
+	listed publish.Prepared) (layout.Replacement, model.Notes, error) {
 	mayRemove := listed.MayRemove
 	if mayRemove == nil {
 		mayRemove = func([]layout.OldFile) error { return nil }
 	}
 	gone, notes, err := replace.OfFiles(p.Findings, listed.Old)
+	if err == nil {
+		var lost model.Notes
+		lost, err = p.checkLoss(ctx, fsys, listed, &gone)
+		notes = append(lost, notes...)
+	}
 	if err != nil && gone.Scope == layout.ScopeAll && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
 		// An object that is listed without an ETag can appear to have changed, and another run would not help.
 		err = cmp.Or(mayRemove(listed.Old), err)

@@ -12,7 +12,8 @@
 //	             takes all steps again, with those files as its input (staged.go).
 //	rowchange    finds the rows that a key or a delete leaves out or removes.
 //	tasks        divides the work, for the memory and the slots that there are.
-//	claim.go     claims and lists the output, guards it (output/guard), and decides what goes (output/replace).
+//	claim.go     claims and lists the output, guards it (output/guard), decides what goes (output/replace), and
+//	             refuses to lose what the user has not asked to remove (output/loss).
 //	kms.go       chooses how a store encrypts the new files.
 //
 // Invariants:
@@ -263,17 +264,8 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history, s
 	if err != nil {
 		return nil, err
 	}
-	p.Survey = p.WithNotes(append(p.Job.NotesOnTime(), r.OldFile.WarnOfColumns(p.Survey)...)...)
+	p.Survey = p.WithNotes(p.Job.NotesOnTime()...)
 	if err = p.checkUnusedOptions(); err != nil {
-		return nil, err
-	}
-	if err = guard.Replaced(ctx, fsys, p.Survey, p.queries == nil); err != nil {
-		return nil, err
-	}
-	if err = compact.RefuseLostNames(&p.Job, p.Files()); err != nil {
-		return nil, err
-	}
-	if err = p.checkSingleFile(ctx); err != nil {
 		return nil, err
 	}
 	if p.queries != nil && job.StagesResult() && p.Nothing == "" {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/compact"
@@ -19,6 +20,9 @@ import (
 // tasks divides the work of a draft.
 func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) {
 	s, uuid := p.WithNotes(p.Changes.Notes...), p.origin().Mark(r.UUID)
+	if slices.ContainsFunc(s.Files(), func(f layout.File) bool { return f.LeavesGaps }) {
+		uuid = names.MarkGaps(uuid)
+	}
 	uuid = compact.MarkClustered(&s.Job, uuid)
 	switch {
 	case s.Nothing != "" || p.Changes.Nothing != "":

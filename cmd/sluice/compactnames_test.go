@@ -66,7 +66,7 @@ func TestACompactionLeavesNamesThatAreData(t *testing.T) {
 	testpart.Only(t, "gate")
 	for names, option := range map[string]string{
 		"ACME BOLT": "--drop-file-names", "2026-03-01 2026-03-02": "--drop-file-names", "eu-U us-U": "--drop-file-names",
-		"600519 000858": "--drop-file-names", "batch_1 batch_2 batch_7": "--drop-file-names",
+		"600519 000858": "--drop-file-names", "batch_1 batch_7": "--drop-file-names",
 		"000000_0 000001_0": "--file-buckets ignore",
 	} {
 		s := newScene(t, "", "")
@@ -115,7 +115,8 @@ func TestANewTypeMergesNoFilesWhoseNamesAreData(t *testing.T) {
 	s.write("more.csv", "id\n2.5\n")
 	s.namedFiles("shares", "ACME BOLT")
 	s.refusedEarly(widen+"shares", "ACME.parquet and BOLT.parquet", "--mode overwrite")
-	s.must("repartition shares --out shares --mode overwrite")
+	s.must("repartition shares --out shares --mode overwrite --type id=double")
+	s.wantIDs("shares/BOLT.parquet", "1.0")
 	s.namedFiles("export", "export part-0 part-1")
 	for _, out := range []string{"shares", "export"} {
 		s.must(widen + out)

@@ -13,7 +13,8 @@ import (
 
 // ofDirectories are the flags of repartition that convert lacks, apart from those for landing zones and schedules.
 var ofDirectories = []string{"single-file", "out-table", "partition-by", "by", "range-by", "cluster-by", "n", "rebalance",
-	"no-shuffle", "replace-where", "drop-directory-names", "widen", "no-fsync", "target-file-size", "max-rows-per-file",
+	"no-shuffle", "replace-where", "drop-directory-names", "drop-file-names",
+	"widen", "no-fsync", "target-file-size", "max-rows-per-file",
 	"file-name", "file-buckets", "spark-table", "write-partition-columns", "initial-partition-num", "min-partition-size",
 	"buckets", "max-partition-values", "assume-safe-writers", "will-regenerate-manifest", "writers-per-task", "key",
 	"refill", "pool", "replicas", "every", "compact", "compact-after", "compact-busy", "expire-snapshots", "clean-log",

@@ -63,13 +63,12 @@ func docsKeys(t *testing.T) string {
 		t.Fatal(err)
 	}
 	withoutFlag := map[string]string{
-		"input":           "the files, directories and patterns to read",
-		"inputs":          "in place of `input`, the datasets that `stages` read, by the name of their table",
-		"new_input":       "the one of several `inputs` of which `stages` [read only the new files](../guides/queries.md#load-only-new-files); it implies `new`",
-		"stages":          "the [queries or commands](../guides/queries.md#several-queries) that compute the rows of the output",
-		"matching":        "with `mode: delete`, the file with the keys of the [rows to remove](../guides/delete-and-upsert.md#delete-rows)",
-		"drop_file_names": "with `mode: compact`, also merge files whose [names are data](../guides/compact-and-keep.md#when-file-names-matter)",
-		"remove_orphans":  "with `mode: compact`, the age of the [orphan files](../guides/compact-and-keep.md#remove-orphan-files) to remove",
+		"input":          "the files, directories and patterns to read",
+		"inputs":         "in place of `input`, the datasets that `stages` read, by the name of their table",
+		"new_input":      "the one of several `inputs` of which `stages` [read only the new files](../guides/queries.md#load-only-new-files); it implies `new`",
+		"stages":         "the [queries or commands](../guides/queries.md#several-queries) that compute the rows of the output",
+		"matching":       "with `mode: delete`, the file with the keys of the [rows to remove](../guides/delete-and-upsert.md#delete-rows)",
+		"remove_orphans": "with `mode: compact`, the age of the [orphan files](../guides/compact-and-keep.md#remove-orphan-files) to remove",
 	}
 	var b strings.Builder
 	var keys []string

@@ -23,7 +23,8 @@ var helpTopics = []helpTopic{
 			"something that Sluice refuses by default. When a job needs one of them, its message usually tells you " +
 			"which.",
 		flags: strings.Fields(`widen refill again as-they-are allow-loss keep-options from-now moved-from changed
-			duplicates base prefer plain-files drop-directory-names file-buckets writer-time-zone assume-safe-writers
+			duplicates base prefer plain-files drop-directory-names drop-file-names
+			file-buckets writer-time-zone assume-safe-writers
 			will-regenerate-manifest`),
 	},
 	{

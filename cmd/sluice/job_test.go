@@ -34,8 +34,7 @@ func TestEveryRepartitionFlagIsAKeyOfTheSameName(t *testing.T) {
 		}
 	})
 	// arguments, what only a job file has, and flags of compact and delete
-	withoutFlag := []string{"input", "inputs", "new_input", "stages", "expire_snapshots", "remove_orphans", "matching",
-		"drop_file_names"}
+	withoutFlag := []string{"input", "inputs", "new_input", "stages", "expire_snapshots", "remove_orphans", "matching"}
 	for _, k := range keys {
 		if !slices.Contains(withoutFlag, k) && c.Flags().Lookup(flagOf(k)) == nil {
 			t.Errorf("key %s has no flag", k)

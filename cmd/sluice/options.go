@@ -144,6 +144,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		"`MODE`: what to do if the output already has data: error (default), append, upsert (insert or replace rows by --unique-by), overwrite (replace all old data, even with --where), overwrite_partitions (replace every partition that gets a new row) or ignore (do nothing)", model.Modes...)
 	j.option(c, sectionFiles, "replace_where", replaceWhereHelp)
 	j.option(c, sectionAdvanced, "drop_directory_names", dropDirectoryNamesHelp)
+	j.option(c, sectionAdvanced, "drop_file_names", dropFileNamesHelp)
 	j.option(c, sectionFiles, "widen",
 		"if new values do not fit a column of the existing output, widen its type (such as bigint to double, or to your --type) and rewrite the old files")
 	j.option(c, sectionFiles, "no_fsync",
@@ -415,5 +416,7 @@ func (j *jobFlags) bindPrefer(c *cobra.Command) {
 }
 
 const clusterByHelp = "store rows with similar values of two or more `COLUMNS` in the same files (like Z-order), so that a filter on any of them can skip files"
+
+const dropFileNamesHelp = "allow an overwrite in place, or --widen, to merge files whose names are data, such as ACME.parquet and BOLT.parquet"
 
 const dropDirectoryNamesHelp = "allow overwriting a dataset in place although its directory names would be lost, such as DE and FR in shops/DE and shops/FR"

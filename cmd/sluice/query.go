@@ -93,6 +93,7 @@ func (q *queryFlags) bindResult(c *cobra.Command) {
 	q.option(c, sectionFiles, "file_name",
 		"name the output files by `PATTERN`, such as data-{file}.parquet; {task} and {file} are counters, and appends also need {uuid}. {value}.csv writes one file per --partition-by value")
 	q.option(c, sectionAdvanced, "drop_directory_names", dropDirectoryNamesHelp)
+	q.option(c, sectionAdvanced, "drop_file_names", dropFileNamesHelp)
 	q.bindPrefer(c)
 }
 

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/node/series"
@@ -330,7 +332,7 @@ func (a *app) present(st model.JobStatus, err error, receiptPath string, files .
 		if a.screen != nil {
 			text = ui.ReceiptOnScreen
 		}
-		errs = append(errs, a.print(r, func(w io.Writer) error { return text(w, r) }))
+		errs = append(errs, a.print(r, func(w io.Writer) error { return text(w, withoutRefusal(r, st.FilesWait())) }))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
@@ -365,4 +367,14 @@ func (a *app) writeReceipt(path string, r model.Receipt, files []model.FileRecei
 		return fmt.Errorf("--receipt %s: %w", path, err)
 	}
 	return nil
+}
+
+// withoutRefusal returns a receipt without the note about names with which the command ends.
+func withoutRefusal(r model.Receipt, waiting error) model.Receipt {
+	if waiting != nil {
+		r.SetNotes(lists.Filter(r.AllNotes(), func(n model.Note) bool {
+			return n.Code != model.CodeNamesKept || !strings.HasPrefix(waiting.Error(), n.Text)
+		}))
+	}
+	return r
 }

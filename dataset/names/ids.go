@@ -23,6 +23,7 @@ var (
 	mixedHex = lazy.Regexp(`(?i)^[0-9a-f]*(\d[a-f]+\d|[a-f]\d+[a-f])[0-9a-f]*$`)
 	// mixedText is the same for base 32 and base 62.
 	mixedText = lazy.Regexp(`^\d*([A-Za-z]+\d+){3,}[A-Za-z]*$`)
+	sameCase  = lazy.Regexp(`[A-Z]+|[a-z]+|\d+`)
 	// knownCode matches what only looks random: 01feb2026, and the codes of securities, vehicles and companies.
 	knownCode = lazy.Regexp(`^((?i:\d{0,4}(feb|dec)\d{0,4})|[A-Z]{2}[0-9A-Z]{9}\d|[0-9A-Z]{17}|[0-9A-Z]{20})$`)
 )
@@ -31,7 +32,10 @@ var (
 const minTextID = 16
 
 func looksRandom(text string) bool {
-	isMixed := mixedHex().MatchString(text) || (len(text) >= minTextID && mixedText().MatchString(text))
+	isMixed := mixedHex().MatchString(text)
+	if len(text) >= minTextID { // in base 62 the kind of character changes more often than not, unlike in camel case
+		isMixed = isMixed || mixedText().MatchString(text) || 2*len(sameCase().FindAllString(text, -1)) >= len(text)
+	}
 	return isMixed && !knownCode().MatchString(text)
 }
 

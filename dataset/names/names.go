@@ -37,7 +37,12 @@ func Data(dir string, files []string) []string {
 		return nil // most files of large datasets, which are spared the other patterns
 	}
 	// Sluice's names say nothing about the others, whose earlier ones it may have merged.
-	isData := dataAmong(seriesOf(parse(dir, slices.DeleteFunc(slices.Clone(files), IsOwn))))
+	others := lists.Filter(files, func(name string) bool { return !IsOwn(name) && !ExplainsGaps(name) })
+	all, hasGaps := seriesOf(parse(dir, others)), slices.ContainsFunc(files, ExplainsGaps)
+	for _, s := range all {
+		s.mayHaveGaps = hasGaps
+	}
+	isData := dataAmong(all)
 	hasSubsets := slices.ContainsFunc(files, func(name string) bool { return Subset(name) != Subset(files[0]) })
 	return lists.Filter(files, func(name string) bool { return isData[name] || (hasSubsets && Subset(name) != "") })
 }
@@ -46,9 +51,9 @@ func Data(dir string, files []string) []string {
 // another one, as in eu-UUID and us-UUID.
 func dataAmong(all []*series) map[string]bool {
 	labels, sources := map[string]bool{}, map[string]bool{}
-	odd := lists.Filter(all, (*series).isOdd)
+	odd := oddAmong(all)
 	for _, s := range all {
-		if len(odd) > 1 || !s.isOdd() { // backfill.parquet does not make the words of the others data
+		if s != odd {
 			labels[s.label()] = true
 		}
 		if s.isUnique() && !s.hasDefaultWords() {
@@ -68,6 +73,22 @@ func dataAmong(all []*series) map[string]bool {
 		}
 	}
 	return isData
+}
+
+// oddAmong returns the only file that is unlike all others, such as backfill.parquet, or nil. It does not make their
+// words data.
+func oddAmong(all []*series) *series {
+	numTails := map[string]int{}
+	for _, s := range all {
+		numTails[s.tail()]++
+	}
+	odd := lists.Filter(all, func(s *series) bool {
+		return s.isBare() || (len(s.files) == 1 && !s.isMade() && numTails[s.tail()] == 1)
+	})
+	if len(odd) != 1 {
+		return nil
+	}
+	return odd[0]
 }
 
 // A dataset for machine learning has its subsets in one folder, and only the file names tell them apart. Merged

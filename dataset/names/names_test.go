@@ -84,6 +84,8 @@ func TestNamesThatAreData(t *testing.T) {
 		"!5YJ3E1EA7KF317000 !5YJ3E1EB4KF410001", "!facade !decade", "!eu+0+0000000000 !us+0+0000000000",
 		// Odd files, and several series.
 		"!backfill batch_1 batch_2", "!backfill_2025 part-0 part-1", "!LOAD00000001 20260302-170720123 20260303-001031123",
+		"!fix_v2 batch_1 batch_2", "!1850 !1851 !1852", "!2099 !2100", "!salesReportNorthEast !salesReportSouthWest",
+		"t_20260302T1015Z_MuqKsOhtHxarBnZz t_20260302T1020Z_aQzXbR7kLpWcYtNe",
 		"!eu-1 !eu-2 !us-1", "!ACME !BOLT !batch_1 !batch_2", "!batch_1 !batch_2 part-0", "!600519 part-0 part-1",
 		"!train-part-00000-U.c000 !test-part-00000-U.c000", "!train-part-00000-U.c000 part-00000-U.c000",
 		"test-part-00000-U.c000 test-2", "!ACME.U !BOLT", "ACME.U ACME",
@@ -114,6 +116,15 @@ func TestNamesBeyondAThousandFilesAreNoData(t *testing.T) {
 		}
 		if data := Data("mart", names); len(data) > 0 {
 			t.Errorf("%q: %d names count as data, such as %s", p, len(data), data[0])
+		}
+	}
+}
+
+func TestACompactionExplainsTheGapsThatItLeaves(t *testing.T) {
+	for id, want := range map[string]string{uuid.Max.String(): "[b1 b5 ACME]", MarkGaps(uuid.Max.String()): "[ACME]"} {
+		merged := model.DefaultFileName.Of(0, 0, id) + ".parquet"
+		if data := Data("mart", []string{"b1", "b5", "ACME", merged}); fmt.Sprint(data) != want {
+			t.Errorf("next to %s: got %q, want %s", merged, data, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -14,6 +15,8 @@ import (
 type series struct {
 	files []parts
 	words string
+	// mayHaveGaps states that a compaction has merged other files of the series.
+	mayHaveGaps bool
 }
 
 var (
@@ -42,7 +45,7 @@ func seriesOf(names []parts) (all []*series) {
 	}
 	return slices.DeleteFunc(all, func(bare *series) bool {
 		s := counted[bare.words]
-		if s == nil || !bare.isOdd() || bare.files[0].dates != "" || slices.Min(s.numbersAt(0)) > 2 {
+		if s == nil || !bare.isBare() || bare.files[0].dates != "" || slices.Min(s.numbersAt(0)) > 2 {
 			return false
 		}
 		first := bare.files[0]
@@ -52,8 +55,14 @@ func seriesOf(names []parts) (all []*series) {
 	})
 }
 
-// isOdd reports whether the series is one file without a counter or an id.
-func (s *series) isOdd() bool {
+// tail returns the form after the last letter. Series of one program have the same, as eu-1 and us-1 do.
+func (s *series) tail() string {
+	form := s.files[0].form
+	return form[len(strings.TrimRightFunc(form, func(r rune) bool { return !unicode.IsLetter(r) })):]
+}
+
+// isBare reports whether the series is one file without a counter or an id.
+func (s *series) isBare() bool {
 	return len(s.files) == 1 && s.files[0].made == "" && len(s.files[0].numbers) == 0
 }
 
@@ -100,14 +109,15 @@ func (s *series) differAt(at int) bool {
 func (s *series) isMade() bool {
 	if p := &s.files[0]; len(s.files) == 1 && !s.isUnique() {
 		isFirst := s.words == "" && len(p.numbers) == 1 && s.numbersAt(0)[0] == 0
-		return p.dates == "" && (isFirst || (p.has(ofCounter) && (s.hasDefaultWords() || Subset(p.name) != "")))
+		counts := isFirst || (s.mayHaveGaps && len(p.numbers) > 0)
+		return p.dates == "" && (counts || (p.has(ofCounter) && (s.hasDefaultWords() || Subset(p.name) != "")))
 	}
 	for at := 0; at < len(s.files[0].numbers); at++ {
 		switch {
 		case !s.differAt(at):
 		case at+1 < len(s.files[0].numbers) && areRanges(s.numbersAt(at), s.numbersAt(at+1)):
 			at++
-		case !count(s.numbersAt(at)):
+		case !s.mayHaveGaps && !count(s.numbersAt(at)), !s.isUnique() && areYears(s.numbersAt(at)):
 			return false
 		}
 	}
@@ -148,6 +158,11 @@ func count(numbers []int64) bool {
 	}
 	areFew := missing <= n/5 || (gaps <= n/10 && missing <= n)
 	return n > 1 && (missing == 0 || (n >= longSeries && areFew))
+}
+
+// areYears finds the years of historical and projected series, which are too far away for a date.
+func areYears(numbers []int64) bool {
+	return slices.Min(numbers) >= 1750 && slices.Max(numbers) <= 2100
 }
 
 // areRanges reports whether each range begins where another one ends, with few exceptions in a long series.

@@ -16,8 +16,9 @@ import (
 )
 
 // A program that runs a day again writes 2026-03-02.parquet again, and relies on replacing the old rows by that. So a
-// file that has lost rows gets its name back. It is published under a name of its own first, because a commit needs the
-// old and the new file at the same time, and is renamed when the old one is gone.
+// file that has lost rows gets its name back, and so does one that an overwrite keeps apart. It is published under a
+// name of its own first, because a commit needs the old and the new file at the same time, and is renamed when the old
+// one is gone.
 
 // oldName is the name To that the new file From gets back. Both are paths below the output. It is durable.
 type oldName struct {
@@ -27,7 +28,12 @@ type oldName struct {
 
 // oldNamesOf returns the new files of a job that get the names of old ones. An object cannot be renamed.
 func oldNamesOf(a *commit.StepArgs, added []string) (names []oldName) {
-	if !a.Replacement.ChangesRows || storage.IsURL(a.Conf.Out) {
+	switch {
+	case storage.IsURL(a.Conf.Out):
+		return nil
+	case a.Conf.Spec.FileName == model.KeptName:
+		return keptNames(a.Conf.UUID, added)
+	case !a.Replacement.ChangesRows:
 		return nil
 	}
 	// The ending of a new name can state another codec, and its beginning is ambiguous if only the old endings differ.
@@ -46,6 +52,16 @@ func oldNamesOf(a *commit.StepArgs, added []string) (names []oldName) {
 			names = append(names, oldName{From: final, To: old})
 		} else if len(byStem[stem]) == 1 {
 			names = append(names, oldName{From: final, To: byStem[stem][0]})
+		}
+	}
+	return names
+}
+
+// keptNames is oldNamesOf for model.KeptName.
+func keptNames(uuid string, added []string) (names []oldName) {
+	for _, final := range added {
+		if stem, ending, isKept := strings.Cut(final, "."+uuid); isKept {
+			names = append(names, oldName{From: final, To: stem + ending})
 		}
 	}
 	return names

@@ -253,9 +253,9 @@ func (r *attempt) openSplit() (_ input.Source, err error) {
 	return r.pass, err
 }
 
-// namingInput returns the file after which {input} names the files of the task, whose split has no other file.
+// namingInput returns the file after which the files of the task are named, whose split has no other file.
 func (r *attempt) namingInput() string {
-	if !r.Conf.Spec.FileName.HasInput() || r.Spec.Split == nil || len(r.Spec.Split.Chunks) == 0 {
+	if !r.Conf.Spec.FileName.NamesAfterInput() || r.Spec.Split == nil || len(r.Spec.Split.Chunks) == 0 {
 		return ""
 	}
 	return r.Spec.Split.Chunks[0].Path

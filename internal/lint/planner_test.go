@@ -14,6 +14,7 @@ var onlyIn = map[string]string{
 	"readfs.OldFiles":    "plan/output/existing/list.go",
 	"listing.Find":       "plan/output/existing/list.go",
 	"guard.Listed":       "plan/claim.go",
+	"loss.Check":         "plan/claim.go",
 	"replace.OfFiles":    "plan/claim.go",
 	"replace.OfTable":    "plan/claim.go",
 	"layout.Replacement": "plan/output/replace/replace.go",

@@ -141,6 +141,8 @@ type File struct {
 	AmbiguousPath bool
 	// LateCodes states that a compaction must write the file again, because a page of codes follows one without codes.
 	LateCodes bool
+	// LeavesGaps states that the compaction of the file leaves gaps among the numbers of other files; see package names.
+	LeavesGaps bool
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.
 	Records bool

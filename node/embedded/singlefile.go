@@ -58,8 +58,7 @@ func newSingleFile(ctx context.Context, spec model.JobSpec) (*singleFile, error)
 	given := spec.Out
 	spec.Out = file
 	f := &singleFile{spec: spec}
-	isQuery := len(spec.Stages) > 0 // its options have precedence over the name, as in released versions
-	if spec.Format == model.FormatCSV && (spec.CSVDelimiter == "" || !isQuery) {
+	if spec.Format == model.FormatCSV {
 		f.spec.CSVOutDelimiter = cmp.Or(spec.CSVOutDelimiter, csv.DelimiterOf(file))
 	}
 	if problem := codecMismatch(&spec, given); problem != "" {

@@ -23,6 +23,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/plan/output/neighbours"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/schema/totable"
@@ -137,6 +138,8 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 	}
 	// The output is examined before the footers of the input, because text is read with the output's types and forms.
 	var fitted survey.Request
+	keepsApart := to == nil && r.Purpose == schemas.ForFiles && loss.KeepsApart(&r.Job, files.Files)
+	r.Job.NoShuffle = r.Job.NoShuffle || keepsApart
 	if to != nil {
 		fitted, err = totable.Request(*r, *to)
 	} else {
@@ -149,22 +152,17 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 		return nil, err
 	}
 	s.InputOf = files.InputOf
-	switch {
-	case to != nil && r.Job.IsStaged: // the plan of the queries has guarded their inputs
-		return s, nil
-	case to != nil:
-		return s, guard.ZoneOfTable(ctx, r.FS, s)
-	case in.ofTable != nil: // it is none of the files that the job replaces
-		return s, nil
+	if keepsApart {
+		s.Job.FileName = model.KeptName
 	}
-	return guard.InPlace(ctx, r, s, files.Files)
+	if to != nil && !r.Job.IsStaged { // otherwise the plan of the queries has guarded their inputs
+		return s, guard.ZoneOfTable(ctx, r.FS, s)
+	}
+	return s, nil
 }
 
 // forDirectory returns the request that fits the rows to an output of plain files.
 func forDirectory(ctx context.Context, r *survey.Request, files listing.Listing) (fitted survey.Request, err error) {
-	if err := guard.WholeInput(ctx, r.FS, &r.Job, files.Files); err != nil {
-		return fitted, err
-	}
 	r.Output, err = output.Dataset(ctx, r.FS, &r.Job, files.Files)
 	r.Notes = append(r.Notes, r.Output.Notes...)
 	fitted = *r

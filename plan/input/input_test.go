@@ -33,7 +33,7 @@ func TestEachOriginChoosesItsFiles(t *testing.T) {
 		{"input: [empty.json], mode: append", "the input has no rows"},
 		{"input: [empty.json], mode: overwrite, out: out/day=3", "the input has no rows"},
 		{"input: [empty.json], mode: overwrite, out: out/day=1", "input: ...they are empty..."},
-		{"mode: compact", "a merge would lose the names of the files"},
+		{"mode: compact", "no other files need merging"},
 		{"mode: compact, drop_file_names: true", "2 [out/day=1/c.parquet out/day=1/d.parquet]"},
 		{"mode: compact, unique_by: [id], where: day = 2", "1 [out/day=2/e.parquet]"},
 		{"mode: delete, where: id = 1", "3 [out/day=1/c.parquet out/day=1/d.parquet out/day=2/e.parquet]"},

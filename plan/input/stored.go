@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -33,7 +33,7 @@ func storedRows(ctx context.Context, r survey.Request, out output.Output) (s *su
 	case err != nil:
 		return nil, err
 	}
-	if err := guard.OneDataset(ctx, r.FS, &r.Job, s.Searched); err != nil || len(s.Searched) == 0 {
+	if err := loss.OneDataset(ctx, r.FS, &r.Job, s.Searched); err != nil || len(s.Searched) == 0 {
 		return s, err
 	}
 	for _, f := range s.Searched {

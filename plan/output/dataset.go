@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/plan/output/neighbours"
 	"github.com/sluice-engine/sluice/plan/schema/widen"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -59,7 +59,7 @@ func Dataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, inputs []parqu
 		return o, err
 	}
 	// This precedes the comparison with the input, whose advice would be wrong for a folder of datasets.
-	return o, guard.OneDataset(ctx, fsys, job, files)
+	return o, loss.OneDataset(ctx, fsys, job, files)
 }
 
 // Searched returns the plain files in which a job searches for stored rows, and notes about those that it leaves out.

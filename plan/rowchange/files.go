@@ -20,14 +20,12 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan/input/compact"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/shuffle/losers"
-	"github.com/sluice-engine/sluice/storage"
 )
 
 // plainFiles is a dataset in a directory or a bucket.
@@ -59,7 +57,7 @@ func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyVal
 	}
 	chosen := slices.DeleteFunc(slices.Clone(d.listed), func(f parquet.Found) bool { return !test.MayHold(f.RelPath) })
 	readfs.KnowAll(d.FS, chosen)
-	if err := guard.Searched(ctx, d.FS, d.job, chosen, d.listed); err != nil {
+	if err := loss.Searched(ctx, d.FS, d.job, chosen, d.listed); err != nil {
 		return s, err
 	}
 	in, err := footers.OfDataset(d.FS, d.job.StoredFiles(), &existing.DataSet{Files: chosen}).Read(ctx)
@@ -95,26 +93,12 @@ func (d *plainFiles) withColumns(found *stored, columns *schema.Schema) (_ loser
 }
 
 func (d *plainFiles) rewriting(ctx context.Context, files []layout.File) (model.JobConf, []layout.File, error) {
-	d.warnOfNames(files)
 	for i := range files { // the tasks read each file with its own columns
 		files[i].Rewritten, files[i].FromPath = false, nil
 	}
 	return model.JobConf{}, files, parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) error {
 		return d.checkIndex(files[i].Path)
 	})
-}
-
-// warnOfNames warns if an object loses a name that is data. A store cannot give that name to a new object in the step
-// in which all other objects change.
-func (d *plainFiles) warnOfNames(files []layout.File) {
-	if !storage.IsURL(d.job.Out) {
-		return
-	}
-	named := compact.DataNames(d.listed)
-	if i := slices.IndexFunc(files, func(f layout.File) bool { return named[f.RelPath] }); i >= 0 {
-		d.note(model.CodeFileNames.Warningf("an object that is written again, such as %s, gets a UUID in its name: a "+
-			"program that writes it under the old name adds its rows a second time", files[i].RelPath))
-	}
 }
 
 // checkIndex refuses a file whose other rows would get other values of their index.

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
@@ -51,7 +51,7 @@ func (p *planner) checkOtherTables(ctx context.Context, d dataset, found *stored
 			if file != "" {
 				return model.Failf(model.ReasonUser, "%s in %s would lose rows only because it has no column %q, and seems "+
 					"to be another table, since no file with that column has its column %q: give each table a directory "+
-					"of its own%s", file, p.job.Out, column, own, guard.OrMergeSchema(p.job))
+					"of its own%s", file, p.job.Out, column, own, loss.OrMergeSchema(p.job))
 			}
 		}
 	}

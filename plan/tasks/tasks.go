@@ -121,13 +121,16 @@ func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 	return layout.Packing{SplitSize: int64(m.job.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: len(m.job.SortColumns()) > 0, Ordered: m.job.InPlace() || keepsOrder,
 		FirstRows: m.partitioning.FirstRows, Large: kind != model.PartitionNone,
-		PerFile: m.job.FileName.HasInput()}
+		PerFile: m.job.FileName.NamesAfterInput()}
 }
 
 // targetFileBytes returns the size at which files end.
 func (m *maker) targetFileBytes() int64 {
 	if m.partitioning.Rule.Kind == model.PartitionShuffled {
 		return unlimitedFile
+	}
+	if m.job.FileName == model.KeptName {
+		return namedFile
 	}
 	if name := m.job.FileName; name.FromData() && !strings.Contains(string(name), "{file}") && m.job.PlansFileSize() {
 		return namedFile

@@ -458,7 +458,7 @@ def test_the_name_of_a_file_shows_its_compression_and_delimiter(duckdb_program: 
     cli("convert semi.csv a.tsv --csv-delimiter ;")
     assert Path("a.tsv").read_text() == "a\tb\n1\tx\n"
     cli("query from/**/t --input t=semi.csv --out q.tsv --single-file --csv-delimiter ;")
-    assert Path("q.tsv").read_text() == "a;b\n1;x\n"
+    assert Path("q.tsv").read_text() == "a\tb\n1\tx\n"
 
 
 def test_own_file_names_in_an_append_on_a_cluster(here: Path, cluster: Cluster) -> None:

@@ -67,8 +67,8 @@ def test_every_key_of_a_job_file_is_an_argument(tmp_path: Path) -> None:
         sluice.run(job)
     keys = str(e.value).partition("the keys are ")[2].split(", ")
     options = set(names_of(JobOptions)) - set(names_of(TLSOptions))  # those are about the connection
-    # A call returns one receipt, so it has no schedule. Only `delete` has `matching`, and `compact` the last two keys.
-    others = {"input", "out", "inputs", "new_input", "stages", "every", "matching", "remove_orphans", "drop_file_names"}
+    # A call returns one receipt, so it has no schedule. Only `delete` has `matching`, and `compact` the last key.
+    others = {"input", "out", "inputs", "new_input", "stages", "every", "matching", "remove_orphans"}
     assert set(keys) - others == options
 
 

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/names"
+	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -30,6 +32,23 @@ func (n naming) fromData(dir string, number, count int) string {
 		dir = ""
 	}
 	return path.Join(dir, visible(name)+endingAfter(n.pattern, n.ending))
+}
+
+// kept is final for model.KeptName. The ending changes only with the format, or with the compression of text.
+func (n naming) kept(dir string) string {
+	name := path.Base(cmp.Or(n.input, noData+".parquet"))
+	stem, ending := names.Split(name)
+	switch old, _ := formats.Of(name); {
+	case n.format == model.FormatParquet && cmp.Or(old, n.format) == n.format:
+	case n.format == model.FormatParquet:
+		ending = ".parquet"
+	case old == n.format && !n.delimits: // .tsv would be wrong for another delimiter
+		own := path.Ext(textfile.TrimEnding(name))
+		ending = own + endingAfter(model.FileName(model.InputPart+own), n.ending)
+	default:
+		ending = n.ending
+	}
+	return path.Join(dir, stem+"."+n.uuid+ending)
 }
 
 // visible escapes the first character of a name if readers would skip the file because of it.

@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -19,6 +20,9 @@ type naming struct {
 	pattern model.FileName
 	input   string // see Config.Input
 	ending  string // end of the names, with the codec
+	format  model.Format
+	// delimits reports that the user has chosen the delimiter of CSV files.
+	delimits bool
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
 	first    int // the part number of task 0; see model.JobConf.PartOf
@@ -63,7 +67,7 @@ var fileSuffix = map[string]string{
 func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
-		first:    c.PartOf(0),
+		format: cmp.Or(c.Format, model.FormatParquet), delimits: c.Spec.CSVOutDelimiter != "", first: c.PartOf(0),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
 		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt), ring: c.Partitioning.Ring(),
 	}
@@ -94,6 +98,9 @@ func (n naming) final(key model.PartitionKey, count int) string {
 	}
 	if n.pattern.FromData() {
 		return n.fromData(key.Path, number, count)
+	}
+	if n.pattern == model.KeptName {
+		return n.kept(key.Path)
 	}
 	dir, section := model.CutSection(key.Path)
 	uuid, pattern := n.uuid, n.pattern

@@ -59,12 +59,15 @@ type Selection struct {
 	named, hiveNamed map[string]bool
 	// left are the files that leaveNamed has taken out of files.
 	left []file
+	// gaps is the result of leavesGaps.
+	gaps bool
 }
 
 // Reasons why a compaction has nothing to do.
 const (
 	nothingToCompact = "no partition would have fewer files or better file sizes afterwards"
-	namesAreKept     = "a merge would lose the names of the files"
+	namesAreKept     = "left as they are" // a note says why
+	onlyNamesAreLeft = "no other files need merging"
 	notParquet       = "a compaction merges only Parquet files"
 )
 
@@ -168,6 +171,7 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merg
 		return nil, "", err
 	}
 	blocked, err = s.choose(ctx, fsys, &job)
+	s.gaps = !job.DropFileNames && s.leavesGaps(found)
 	return s, blocked, err
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/internal/uuidtext"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -55,7 +54,8 @@ func findDataNames(found []parquet.Found, job *compiled.Job, attended bool) map[
 		if len(files) == 1 && (!job.Unify || recurs) {
 			continue
 		}
-		for _, name := range names.Data(fullPaths[g.dir], slices.DeleteFunc(files, isOwn)) {
+		files = slices.DeleteFunc(files, func(name string) bool { return isOwn(name) && !names.ExplainsGaps(name) })
+		for _, name := range names.Data(fullPaths[g.dir], files) {
 			if !attended || names.Subset(name) == g.subset {
 				named[g.dir+name] = true
 			}
@@ -75,6 +75,34 @@ func ownNames(pattern model.FileName) func(name string) bool {
 	}
 	own := shape(pattern.Of(0, 0, uuid.Nil.String()))
 	return func(name string) bool { return names.IsOwn(name) || shape(name) == own }
+}
+
+// leavesGaps reports whether the job's files need names.MarkGaps, because files that it leaves would seem to be data
+// afterwards. It returns false if the mark would also expose a name that is data now.
+func (s *Selection) leavesGaps(found []parquet.Found) (isNeeded bool) {
+	isChosen, left := map[string]bool{}, map[string][]string{}
+	for _, i := range chosenOf(s.Partitions) {
+		f := s.files[i].found
+		isChosen[f.RelPath], left[path.Dir(f.RelPath)] = true, nil
+	}
+	fullPaths := map[string]string{}
+	for _, f := range found {
+		dir := path.Dir(f.RelPath)
+		if _, changes := left[dir]; changes && !isChosen[f.RelPath] {
+			left[dir], fullPaths[dir] = append(left[dir], path.Base(f.RelPath)), path.Dir(f.Path)
+		}
+	}
+	marked := model.DefaultFileName.Of(0, 0, names.MarkGaps(uuid.Nil.String())) + ".parquet"
+	for dir, files := range left {
+		exposed := lists.Without(names.Data(fullPaths[dir], files), names.Data(fullPaths[dir], append(files, marked)))
+		for _, name := range exposed {
+			if s.named[path.Join(dir, name)] {
+				return false
+			}
+			isNeeded = true
+		}
+	}
+	return isNeeded
 }
 
 // noteDataNames adds the note of a schedule for the files that it would merge if they had other names.
@@ -145,7 +173,7 @@ func (s *Selection) leaveNamed(job *compiled.Job) {
 	s.left = lists.Filter(s.files, s.staysForName)
 	s.files = slices.DeleteFunc(s.files, s.staysForName)
 	if len(data)+len(ofHive) > 0 {
-		s.nothing = namesAreKept
+		s.nothing = onlyNamesAreLeft
 	}
 }
 
@@ -163,29 +191,4 @@ func (s *Selection) withLeft(parts []layout.Compaction) []layout.Compaction {
 		}
 	}
 	return parts
-}
-
-// DataNames returns the RelPath of the files whose names are data, also in directories with one file.
-func DataNames(found []parquet.Found) map[string]bool {
-	return findDataNames(found, &compiled.Job{Source: compiled.Source{Unify: true}}, false)
-}
-
-// RefuseLostNames refuses a job that adds rows, if it would merge stored files that only their names tell apart in order
-// to give them another type. files is its input.
-func RefuseLostNames(job *compiled.Job, files []layout.File) error {
-	var found []parquet.Found
-	for i := range files {
-		if f := &files[i]; f.Rewritten {
-			found = append(found, parquet.Found{Path: f.Path, RelPath: f.RelPath})
-		}
-	}
-	named := slices.Sorted(maps.Keys(findDataNames(found, job, true)))
-	for i := 1; i < len(named); i++ {
-		if path.Dir(named[i-1]) == path.Dir(named[i]) {
-			return model.Failf(model.ReasonUser, "a new type would merge %s and %s, and programs may select or replace "+
-				"files by such names: choose another --out, or first give up the names with sluice repartition %s --out %[3]s "+
-				"--mode overwrite", named[i-1], named[i], quote.Word(job.Out))
-		}
-	}
-	return nil
 }

@@ -50,6 +50,9 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	if err != nil {
 		return nil, err
 	}
+	for i := range result.Files() {
+		result.Files()[i].LeavesGaps = s.gaps
+	}
 	result.Job.BloomFilter = s.withFilters(job.BloomFilter, result.Schema.Columns)
 	return result, nil
 }

@@ -249,39 +249,6 @@ func TestOnlyJobsWithNewReadTheLandingZone(t *testing.T) {
 	}
 }
 
-func TestAnOverwriteInPlaceLosesNothingSilently(t *testing.T) {
-	enter(t, plantest.Files{
-		"out/day=1/a.parquet": rows, "csv/day=1/a.csv": "id,v\n1,a\n", "json/day=1/a.ndjson": `{"id":1,"v":"a"}`,
-		"lands/DE/a.parquet": rows, "lands/FR/b.parquet": rows,
-		"loads/batch1/a.parquet": rows, "loads/batch2/b.parquet": rows,
-		"buckets/part-00000-01234567-0123-0123-0123-0123456789ab_00001.c000.parquet": rows,
-	})
-	plantest.Cases{
-		{"input: [out], partition_by: [day]", "[]"},
-		{"input: [out]", "[]"},
-		{"input: [csv]", "[warning: ...loses its partition directories: add --partition-by day to keep them]"},
-		{"input: [out], n: 1, select: [id, v, day]", "[]"},
-		{"input: [out], n: 1, select: [id]", "[--select drops 2 columns...no longer has day, v]"},
-		{"input: [csv], out: csv, n: 1, select: [id]", "[...no longer has day, v]"},
-		{"input: [json], out: json, n: 1, select: [id]", "[...no longer has day, v]"},
-		{"n: 1, select: [id]", "[]"},
-		{"input: [lands], out: lands", "user: the overwrite would dissolve the directories DE/, FR/ in lands..."},
-		{"input: [lands], out: lands, drop_directory_names: true", "[the overwrite removes the directories ...DE/, FR/ in lands]"},
-		{"input: [loads], out: loads", "[the overwrite removes the directories ...batch1/, batch2/ in loads]"},
-		{"input: ['lands/{land}/*'], out: lands", "[]"},
-		{"input: ['lands/{land}/a*'], out: lands", "user: ...does not select FR/b.parquet, whose rows would be lost..."},
-		{"input: [buckets], out: buckets", "user: the overwrite would dissolve the buckets..."},
-		{"input: [buckets], out: buckets, file_buckets: ignore", "[]"},
-		{"input: [buckets], out: copy", "[]"},
-	}.Check(t, func(t *testing.T, options string) (any, error) {
-		s, err := plantest.Survey(t, "mode: overwrite, "+options)
-		if err != nil {
-			return nil, err
-		}
-		return s.Notes, nil
-	})
-}
-
 func TestSourcesOfOneDataset(t *testing.T) {
 	const web, app = "id bigint, url string, referrer string; 1,a,b", "id bigint, screen string, build string; 1,a,b"
 	oneDay := plantest.Files{"out/day=1/web.parquet": web, "out/day=1/app.parquet": app}

@@ -1,10 +1,9 @@
-// Package guard refuses the jobs that would damage an output. Each guard decides from the compiled job whether it
-// applies, so its caller needs no case for a verb. A plan calls each as soon as its argument is known:
+// Package guard refuses the jobs whose paths or options do not fit their output; package loss judges what they replace.
+// Each guard decides from the compiled job whether it applies, so its caller needs no case for a verb. A plan calls
+// each as soon as its argument is known:
 //
 //	Paths        the job alone
 //	Options      whether the output is a table
-//	OneDataset   the data files of the output; Searched and Replaced also know the partitions that change
-//	WholeInput   the files of the input; InPlace also has their columns
 //	Listed       all files of the output, under the claim if the job runs
 //
 // A table has no such listing: ZoneOfTable follows its survey, and its commit finds what others have changed.

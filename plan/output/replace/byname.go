@@ -1,21 +1,15 @@
 package replace
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
-	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/shuffle/sink"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Names describes the paths that a pattern with {value} or {input} gives to the files of a job.
@@ -62,7 +56,7 @@ func byName(s Findings, r layout.Replacement, old []layout.OldFile) (_ layout.Re
 		notes = append(notes, model.CodeDataRemoved.Notef("the overwrite replaces or removes the files %s: %s", which,
 			model.NameSome(fit)))
 		if s.Job.FileName.HasValue() {
-			r.Project, _ = projectIn(old, nil)
+			r.Project, _ = loss.ProjectIn(old, nil)
 		}
 	}
 	if len(others) > 0 {
@@ -70,32 +64,6 @@ func byName(s Findings, r layout.Replacement, old []layout.OldFile) (_ layout.Re
 			s.Job.FileName, model.NameSome(others)))
 	}
 	return r, notes
-}
-
-// filesAtOnce limits the old files that are open.
-const filesAtOnce = 32
-
-// CheckNamedByValue refuses an overwrite with {value} that removes a file without the partition column from the
-// directory out. Each file of such a job has that column, so this one is somebody else's, as budget.csv is.
-func CheckNamedByValue(ctx context.Context, fsys vfs.FS, job *compiled.Job, out string, r *layout.Replacement) error {
-	if !job.FileName.HasValue() || (job.Format == model.FormatCSV && job.CSVNoHeader) {
-		return nil
-	}
-	column := model.DirectoryColumn(job.PartitionBy[0])
-	files := lists.Filter(r.Files, publish.IsData)
-	lacks := make([]bool, len(files))
-	err := parallel.Each(ctx, filesAtOnce, len(files), func(i int) error {
-		f := files[i]
-		columns := existing.ColumnsOfFile(ctx, fsys, parquet.Found{Path: out + "/" + f.Path, Size: f.Size}, job.Text())
-		lacks[i] = !slices.ContainsFunc(columns, func(name string) bool { return strings.EqualFold(name, column) })
-		return ctx.Err()
-	})
-	if i := slices.Index(lacks, true); err == nil && i >= 0 {
-		return model.Failf(model.ReasonUser, "the overwrite would remove %s from %s, because it fits %q, but it lacks the "+
-			"column %q, so no such job has written it: move this file, or choose another --out", files[i].Path, job.Out,
-			job.FileName, column)
-	}
-	return err
 }
 
 // ForeseeProject returns the refusal that a job in the folder of a project gets when it has written some partitions.

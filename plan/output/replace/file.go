@@ -8,8 +8,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan/output/guard"
-	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -63,14 +61,6 @@ func (f *File) Removal(ctx context.Context, fsys vfs.FS, o Outcome) (*model.Remo
 		notes = append(notes, asWarnings(layout.DroppedNotes(f.Path, o.Filtered, o.New.Rows+dropped))...)
 	}
 	return removed, notes, err
-}
-
-// WarnOfColumns returns a warning if a job reads the file and drops some of its columns.
-func (f *File) WarnOfColumns(s *survey.Survey) model.Notes {
-	if f.Input == "" {
-		return nil
-	}
-	return asWarnings(guard.DroppedColumns(s, f.Path, f.Input))
 }
 
 func asWarnings(notes model.Notes) model.Notes {

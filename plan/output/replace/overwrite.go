@@ -1,28 +1,27 @@
 package replace
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats"
-	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/storage/filenames"
 )
 
 // overwritten returns the files that an overwrite of a whole output removes.
 func overwritten(s Findings, old []layout.OldFile,
 	dropsKeys bool) (files []layout.OldFile, notes model.Notes, err error) {
-	read, inPlace := ownInput(s), listing.ReplacesInput(&s.Job)
+	read := ownInput(s)
 	if s.Job.QueriesOutput() {
-		read, inPlace = queried(old), true
-	}
-	if err := checkNoProject(s.Job.Out, old, read); err != nil {
-		return nil, nil, err
+		read = queried(old)
 	}
 	var spared []string
 	for _, f := range old {
@@ -34,15 +33,11 @@ func overwritten(s Findings, old []layout.OldFile,
 		case !isRead && publish.IsSpared(f.Path):
 			spared = append(spared, f.Path)
 			continue
-		case inPlace:
-			if err := checkUnread(s.Job.Out, f); err != nil {
-				return nil, nil, err
-			}
 		}
 		files = append(files, f)
 	}
 	if len(read) > 0 {
-		return nil, nil, changedMeanwhile(s.Job.Out, slices.Min(slices.Collect(maps.Keys(read))), "removed")
+		return nil, nil, loss.ChangedMeanwhile(s.Job.Out, slices.Min(slices.Collect(maps.Keys(read))), "removed")
 	}
 	if !dropsKeys {
 		files = withoutValidMarkers(&s.Job, files)
@@ -95,24 +90,12 @@ func queried(old []layout.OldFile) map[string]layout.OldFile {
 	return read
 }
 
-// checkUnread refuses a file that can have rows, and that an overwrite of its own input does not read. The job would
-// remove the only copy of these rows.
-func checkUnread(out string, f layout.OldFile) error {
-	const unread = "the job replaces all files in its input %s, but does not read %s, which by its name %s: " +
-		"move this file, or choose another --out"
-	_, isCompanion := filenames.ValuesOf(f.Path)
-	switch class := filenames.Classify(f.Path); {
-	case class == filenames.Unfinished || class == filenames.Backup:
-		return model.Failf(model.ReasonUser, unread, out, f.Path, "is unfinished or a backup")
-	case !parquet.Visible(f.Path, f.Size):
+// notesOnSpared returns the note about the files that an overwrite leaves, if there are any.
+func notesOnSpared(files []string) model.Notes {
+	if len(files) == 0 {
 		return nil
-	case isCompanion:
-		return model.Failf(model.ReasonUser, unread, out, f.Path, "has the keys or headers of Kafka messages")
 	}
-	return changedMeanwhile(out, f.Path, "added or changed")
-}
-
-func changedMeanwhile(out, file, how string) error {
-	return model.Failf(model.ReasonConflict,
-		"%s in %s was %s while the job was planned, and the job replaces its input: run the job again", file, out, how)
+	names := slices.Compact(lists.Of(files, func(f string) string { return cmp.Or(publish.RepositoryOf(f), f) }))
+	return model.Notes{model.CodeOtherFiles.Note(
+		"the overwrite keeps these files, because their names show that they are not data: " + model.NameSome(names))}
 }

@@ -7,11 +7,23 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/plantest"
+	"github.com/sluice-engine/sluice/plan/output/loss"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
 )
+
+// gated returns a replacement that has passed the gate.
+func gated(t *testing.T, s *survey.Survey, old []layout.OldFile) (layout.Replacement, model.Notes, error) {
+	r, notes, err := replace.OfFiles(findings(t, s), old)
+	if err == nil {
+		_, err = loss.Check(t.Context(), plantest.FS(t), loss.Change{Survey: s, Given: &s.Job, Inputs: []*survey.Survey{s},
+			Dir: s.Job.Out, Old: old, Replacement: &r})
+	}
+	return r, notes, err
+}
 
 // withFile returns a step that shows whether a job removes one more file of its output, and the notes about that.
 func withFile(t *testing.T, options string) func(*testing.T, string) (any, error) {
@@ -19,7 +31,7 @@ func withFile(t *testing.T, options string) func(*testing.T, string) (any, error
 	plantest.Must(t, err)
 	return func(t *testing.T, name string) (any, error) {
 		file := layout.OldFile{Path: name, Size: 9}
-		r, notes, err := replace.OfFiles(findings(t, s), append(list(t, s), file))
+		r, notes, err := gated(t, s, append(list(t, s), file))
 		fate := "stays"
 		if slices.Contains(r.Files, file) {
 			fate = "goes"
@@ -58,7 +70,7 @@ func TestAnOverwriteInPlaceRemovesNoRowsThatItHasNotRead(t *testing.T) {
 			"user: ...does not read day=1/x.parquet.tmp, which by its name is unfinished or a backup..."},
 		{"day=1/x.parquet.bak", "user: ...is unfinished or a backup..."},
 		{"day=1/topic+0+0000000000.keys.avro", "user: ...keys or headers of Kafka..."},
-	}.Check(t, withFile(t, "mode: overwrite, input: [out]"))
+	}.Check(t, withFile(t, "mode: overwrite, input: [out], drop_directory_names: true"))
 }
 
 func TestAnOverwriteInPlaceNeedsTheVersionsThatItHasRead(t *testing.T) {
@@ -66,10 +78,10 @@ func TestAnOverwriteInPlaceNeedsTheVersionsThatItHasRead(t *testing.T) {
 	s, err := plantest.Survey(t, "mode: overwrite, input: [out]")
 	plantest.Must(t, err)
 	old := list(t, s)
-	_, _, err = replace.OfFiles(findings(t, s), old[1:])
+	_, _, err = gated(t, s, old[1:])
 	plantest.Want(t, nil, err, "conflict: "+old[0].Path+" in out was removed...")
 	old[0].ModTime++
-	_, _, err = replace.OfFiles(findings(t, s), old)
+	_, _, err = gated(t, s, old)
 	plantest.Want(t, nil, err, "conflict: "+old[0].Path+" in out was added or changed...")
 }
 

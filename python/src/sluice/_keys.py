@@ -139,6 +139,7 @@ class JobOptions(TLSOptions, total=False):
     compact_after: Time
     compact_busy: bool
     unify: bool
+    drop_file_names: bool
     pool: str
     max_threads: int
     max_memory: Size
@@ -232,6 +233,7 @@ class LayoutOptions(TLSOptions, total=False):
     max_partition_values: int
     timeout: Time
     unify: bool
+    drop_file_names: bool
     pool: str
     max_threads: int
     max_memory: Size
@@ -413,6 +415,7 @@ class QueryKeys(TLSOptions, total=False):
     compact_after: Time
     compact_busy: bool
     unify: bool
+    drop_file_names: bool
     pool: str
     max_threads: int
     max_memory: Size

@@ -1,4 +1,4 @@
-package guard
+package loss
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package guard
+package loss
 
 import (
 	"context"
@@ -12,9 +12,10 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/output/guard"
 	"github.com/sluice-engine/sluice/storage/filenames"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -25,12 +26,12 @@ import (
 // OneDataset refuses the output of a job by key or condition if it is a pattern, or a folder of datasets. files
 // are its data files. A dataset whose directories and files differ only in numbers and dates costs no request.
 //
-// Only partitions that change are judged, and a later step finds these: it calls Searched or Replaced.
+// Only partitions that change are judged, and a later step finds these: it calls Searched or Check.
 func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
 	if !job.ChangesRows() && !replacesPartitions(job) {
 		return nil
 	}
-	if err := NoPattern(ctx, fsys, job.Out); err != nil {
+	if err := guard.NoPattern(ctx, fsys, job.Out); err != nil {
 		return err
 	}
 	judged := slices.DeleteFunc(slices.Clone(files), inPartition)
@@ -62,37 +63,29 @@ func Searched(ctx context.Context, fsys vfs.FS, job *compiled.Job, chosen, all [
 	return checkTableFiles(ctx, fsys, job, lists.Filter(chosen, inPartition), all)
 }
 
-// Replaced refuses a job that replaces a partition with several datasets. hasRows reports whether the plan can read the
-// new rows, which it does only if some partition is such a one.
-func Replaced(ctx context.Context, fsys vfs.FS, s *survey.Survey, hasRows bool) error {
-	if !replacesPartitions(&s.Job) || s.Table != nil || s.Schema == nil || !s.Schema.Dataset.HasFiles() {
+// checkPartitions refuses a job that replaces a partition with several datasets.
+func (g *gate) checkPartitions(ctx context.Context) error {
+	if !replacesPartitions(&g.Job) || g.Schema == nil || !g.Schema.Dataset.HasFiles() {
 		return nil
 	}
-	all := s.Schema.Dataset.Files
+	all := g.Schema.Dataset.Files
 	check := func(files []parquet.Found) error {
-		if err := checkMembers(ctx, fsys, &s.Job, files); err != nil {
+		if err := checkMembers(ctx, g.fs, &g.Job, files); err != nil {
 			return err
 		}
-		return checkTableFiles(ctx, fsys, &s.Job, files, all)
+		return checkTableFiles(ctx, g.fs, &g.Job, files, all)
 	}
-	files, known := lists.Filter(all, inPartition), *s
-	if s.Job.ReplaceWhere == "" && !s.Job.Again && !s.Rewrites() { // the new rows select the partitions
-		err := check(files)
-		if err == nil || !hasRows {
-			return err
-		}
-		if known.Dropped.Written, err = s.Rows().DirectoriesOfNewRows(ctx, s.Partitioning.Rule.Periods); err != nil {
+	files := lists.Filter(all, inPartition)
+	if g.Replacement.Scope == layout.ScopeWritten { // the new rows are read only if some partition is such a one
+		if err := check(files); err == nil || g.AwaitsRows {
 			return err
 		}
 	}
-	isDropped, err := known.InDropped()
+	isReplaced, err := g.inReplaced(ctx)
 	if err != nil {
 		return err
 	}
-	return check(lists.Filter(files, func(f parquet.Found) bool {
-		dropped, _ := isDropped(f.RelPath) // the claim reports an error
-		return dropped
-	}))
+	return check(lists.Filter(files, func(f parquet.Found) bool { return isReplaced(f.RelPath) }))
 }
 
 // checkMembers refuses a folder with a directory for each dataset.

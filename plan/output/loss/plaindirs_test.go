@@ -1,4 +1,4 @@
-package listing
+package loss
 
 import (
 	"strings"
@@ -31,7 +31,7 @@ func TestPlainDirectories(t *testing.T) {
 		files := lists.Of(strings.Fields(c.dirs), func(dir string) string { return out + "/" + dir + "/f.parquet" })
 		var job compiled.Job
 		job.Input, job.Out = []string{out + c.input}, out
-		p := FindPlainDirectories(&job, files)
+		p := findPlainDirectories(&job, files)
 		got := "significant"
 		switch {
 		case len(p.Lost) == 0:
