@@ -196,7 +196,7 @@ func placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
 // directory already, or it is a new copy of an input that has one for the column.
 func (p *Plan) allowEmptyText(old []layout.OldFile) {
 	j := &p.Tasks
-	if len(p.Job.PartitionBy) == 0 {
+	if len(p.Job.PartitionBy) == 0 || p.Schema == nil { // without a schema the job writes no rows
 		return
 	}
 	stored := lists.Of(lists.Filter(old, publish.IsData), func(f layout.OldFile) string { return f.Path })
