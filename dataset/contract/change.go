@@ -41,7 +41,7 @@ func Describe(changes []Change) string {
 }
 
 // RefuseChanges returns the failure of a job that needs other types in files which it cannot write again.
-func RefuseChanges(changes []Change, advice string) error {
+func RefuseChanges(changes []Change, advice model.Phrase) error {
 	described := model.Phrase{Text: Describe(changes)}
 	for _, c := range changes {
 		described.Values = described.Values.With(model.Values(c.Why))
@@ -50,7 +50,9 @@ func RefuseChanges(changes []Change, advice string) error {
 }
 
 // AfterRepair returns the advice to run a job again after a repair of the stored files.
-func AfterRepair(repair string) string { return repair + "; then run this job again" }
+func AfterRepair(repair model.Phrase) model.Phrase {
+	return model.Phrasef("%s; then run this job again", repair)
+}
 
 // Differ reports whether two columns have other types. Fields that only one of the two has are no difference.
 func Differ(a, b schema.Node) (differs bool) {

@@ -23,7 +23,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 		Shown: r.Shown, OneOfMany: r.OneOfMany, Feed: r.Feed, Result: r.Result, FromJSON: isJSON(in) || r.Result.FromJSON}
 	if o.Dataset.IsLent() {
 		o.Repair = func(types ...string) string {
-			return o.Dataset.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true})
+			return o.Dataset.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true}).Text
 		}
 	}
 	own, err := schemas.Join(o, in)

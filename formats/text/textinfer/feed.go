@@ -23,7 +23,7 @@ type Feed struct {
 	// MayWiden states that --widen can convert the values in the dataset, and Widens that the job has that option.
 	MayWiden, Widens bool
 	// Repair is set if only another job can convert them. It returns the advice to run that job with some options.
-	Repair func(options string) string
+	Repair func(options string) model.Phrase
 	// Partial states that the job has more files, which may decide what these leave open.
 	Partial bool
 	// Stored are the kinds of the dataset's columns that have values. Given are those of the types that the user has

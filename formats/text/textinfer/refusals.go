@@ -125,14 +125,14 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 	}
 	if k.Basis == model.BasisOpen {
 		asText := "--type " + quote.Always(coltype.Text(c.Name, "string")) + " keeps it as text"
-		advice := asText + "; another type needs a new dataset"
+		advice := model.Phrase{Text: asText + "; another type needs a new dataset"}
 		switch areDates := k.Pattern != "" && p.Pattern != ""; {
 		case areDates && r.feed.Repair != nil:
-			advice = r.feed.Repair(r.conversionOfDates(p.Spelling)) + ", or " + asText
+			advice = model.Phrasef("%s, or %s", r.feed.Repair(r.conversionOfDates(p.Spelling)), asText)
 		case areDates && r.feed.MayWiden:
-			advice = r.feed.widenFlag() + r.conversionOfDates(p.Spelling) + " converts the stored text, or " + asText
+			advice.Text = r.feed.widenFlag() + r.conversionOfDates(p.Spelling) + " converts the stored text, or " + asText
 		}
-		return record.InputFailure(p.file, fmt.Errorf(
+		return record.InputFailure(p.file, model.Errorf(
 			"column %q: %s, but %s; %s",
 			c.Name, shows, describeAffected(k), advice))
 	}

@@ -41,12 +41,13 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	}
 	if d := r.Dataset; d.IsLent() && !d.Text() {
 		limits.Feed.Widens = true // a given type needs no other option
-		limits.Feed.Repair = func(options string) string {
+		limits.Feed.Repair = func(options string) model.Phrase {
 			return contract.AfterRepair(d.Neighbours.Repair(ctx, existing.Conversion{Options: options}))
 		}
 	} else if d != nil && d.IsTable() {
-		limits.Feed.Repair = func(options string) string {
-			return contract.AfterRepair("`" + r.Job.TableCommand() + " " + options + "` converts the stored text")
+		limits.Feed.Repair = func(options string) model.Phrase {
+			command := model.Command(r.Job.TableCommand() + " " + options)
+			return contract.AfterRepair(model.Phrasef("`%s` converts the stored text", command))
 		}
 	}
 	if err := r.Counterpart.complete(&limits.Feed); err != nil {

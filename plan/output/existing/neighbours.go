@@ -29,7 +29,7 @@ type Neighbours struct {
 	// Having returns the path of a neighbour that has the type of a stored column.
 	Having func(column schema.Node) string
 	// Repair returns the advice that converts the neighbours, with a command if there is one.
-	Repair func(context.Context, Conversion) string
+	Repair func(context.Context, Conversion) model.Phrase
 	// Advice is what helps if a task finds a value that does not fit. Package widen sets it.
 	Advice string
 }

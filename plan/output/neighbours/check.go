@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/contract"
@@ -85,17 +84,8 @@ func (c *Choice) warnOfTypes(ctx context.Context, sc *schemas.Schema) model.Note
 		return nil
 	}
 	advice := c.repair(ctx, existing.Conversion{Types: types, Certain: true})
-	return model.Notes{warning(contract.Describe(changes) + ": readers of all files can change values or fail; " + advice)}
-}
-
-// warning returns a warning that proposes the command in its text, if there is one.
-func warning(text string) model.Note {
-	_, rest, _ := strings.Cut(text, "`sluice ")
-	command, _, found := strings.Cut(rest, "`")
-	if !found {
-		return model.CodeSiblingsDiffer.Warning(text)
-	}
-	return model.CodeSiblingsDiffer.Warning(text).Proposing("sluice " + command)
+	return model.Notes{model.CodeSiblingsDiffer.Warningf("%s: readers of all files can change values or fail; %s",
+		contract.Describe(changes), advice)}
 }
 
 // checkBuckets refuses files without buckets next to a neighbour whose files are buckets.
@@ -132,12 +122,13 @@ func (c *Choice) compareCategories(ctx context.Context, nearest *part, r categor
 	if err != nil || len(found.Problems) == 0 {
 		return err
 	}
-	advice := "write all partitions again in one job" + seeManual
+	advice := model.Phrase{Text: "write all partitions again in one job" + seeManual}
 	if s := c.findScope(ctx); s.exclusive && c.job.Format == model.FormatParquet {
 		command := shell.Join("sluice", "compact", s.dir, "--unify")
-		advice = "`" + command + "` gives all partitions the same categories"
+		advice = model.Phrasef("`%s` gives all partitions the same categories", model.Command(command))
 	}
-	to.Notes = append(to.Notes, warning(brief.Clauses(brief.MaxMessage/2, found.Problems)+": pandas and Polars take the "+
-		"categories of one file for all partitions, so they can fail or use another order; "+advice))
+	to.Notes = append(to.Notes, model.CodeSiblingsDiffer.Warningf("%s: pandas and Polars take the categories of one file "+
+		"for all partitions, so they can fail or use another order; %s", brief.Clauses(brief.MaxMessage/2, found.Problems),
+		advice))
 	return nil
 }

@@ -30,7 +30,7 @@ const maxCommand = 1400
 const seeManual = " (docs/reference/columns.md)"
 
 // repair is existing.Neighbours.Repair.
-func (c *Choice) repair(ctx context.Context, r existing.Conversion) string {
+func (c *Choice) repair(ctx context.Context, r existing.Conversion) model.Phrase {
 	if c.parts[0].isOneFile() {
 		return c.repairFiles(ctx, r)
 	}
@@ -42,16 +42,17 @@ func (c *Choice) repair(ctx context.Context, r existing.Conversion) string {
 	types, common := withMixedTypes(r.Types, parts)
 	job := c.conversion(s.dir, s.above, c.keepingDigits(ctx, types, files))
 	if _, bucket := c.job.FileBuckets.Partitioner(listing.Paths(files)); bucket != "" {
-		return "write each partition again with the program that has made the buckets, and with the types " +
-			model.NameSome(types) + seeManual
+		return model.Phrase{Text: "write each partition again with the program that has made the buckets, and with " +
+			"the types " + model.NameSome(types) + seeManual}
 	}
 	if !common {
-		return "write the partitions that differ again, with one --type and the right unit or format" + seeManual
+		return model.Phrase{Text: "write the partitions that differ again, with one --type and the right unit or format" +
+			seeManual}
 	}
 	// The overwrite would replace other data, or remove the read list of the job.
 	if s.exclusive && (c.job.ReadList == "" || !listing.IsBelow(s.dir, c.job.ReadList)) {
 		if command := commandOf(job, r.Options); command != "" {
-			return command + " converts all partitions"
+			return model.Phrasef("`%s` converts all partitions", model.Command(command))
 		}
 	}
 	one, types := c.oneToConvert(r.Types)
@@ -59,9 +60,9 @@ func (c *Choice) repair(ctx context.Context, r existing.Conversion) string {
 		return c.repairFiles(ctx, r)
 	}
 	if command := commandOf(c.conversion(one.path, nil, types), r.Options); command != "" {
-		return "convert each partition, as " + command + " does for one" + seeManual
+		return model.Phrasef("convert each partition, as `%s` does for one"+seeManual, model.Command(command))
 	}
-	return "convert each partition with a --type for each column that differs" + seeManual
+	return model.Phrase{Text: "convert each partition with a --type for each column that differs" + seeManual}
 }
 
 // oneToConvert returns a part that needs one of some values of the option type, and those for its columns. The nearest
@@ -82,7 +83,7 @@ func (c *Choice) oneToConvert(types []string) (*part, []string) {
 	return c.parts[0], types
 }
 
-// commandOf returns the command that runs a job with further options, in backticks; "" if it is too long.
+// commandOf returns the command that runs a job with further options; "" if it is too long.
 func commandOf(job compiled.Job, options string) string {
 	return commandIn(shell.Job(*job.Spec()), options)
 }
@@ -92,7 +93,7 @@ func commandIn(words []string, options string) string {
 	if len(words) == 0 || len(command) > maxCommand {
 		return ""
 	}
-	return "`" + command + "`"
+	return command
 }
 
 // conversion returns the job that gives the columns of a directory other types. above are the partition columns between

@@ -17,15 +17,16 @@ import (
 )
 
 // repairFiles is repair for neighbours that are files. Each keeps its name and its columns.
-func (c *Choice) repairFiles(ctx context.Context, r existing.Conversion) string {
+func (c *Choice) repairFiles(ctx context.Context, r existing.Conversion) model.Phrase {
 	one, types := c.oneToConvert(r.Types)
 	if !one.isOneFile() {
-		return "convert " + one.path + " and the earlier files, with a --type for each column that differs" + seeManual
+		return model.Phrase{Text: "convert " + one.path + " and the earlier files, with a --type for each column " +
+			"that differs" + seeManual}
 	}
 	numFiles := len(c.set.otherOutputs(ctx).nearestFirst)
 	if c.set.isFile(one) && (c.set.file == "" || (numFiles > 1 && c.set.mayExchange())) {
 		if command := c.convertFolder(ctx, one, types, r); command != "" {
-			return command + " converts the earlier files"
+			return model.Phrasef("`%s` converts the earlier files", model.Command(command))
 		}
 	}
 	file := one.files[0].Path
@@ -35,11 +36,11 @@ func (c *Choice) repairFiles(ctx context.Context, r existing.Conversion) string 
 	}
 	switch command := commandIn(words, r.Options); {
 	case command == "":
-		return "convert each earlier file with a --type for each column that differs" + seeManual
+		return model.Phrase{Text: "convert each earlier file with a --type for each column that differs" + seeManual}
 	case c.set.isFile(one) && numFiles == 1:
-		return command + " converts the earlier file"
+		return model.Phrasef("`%s` converts the earlier file", model.Command(command))
 	default:
-		return "convert each earlier file, as " + command + " does for one"
+		return model.Phrasef("convert each earlier file, as `%s` does for one", model.Command(command))
 	}
 }
 

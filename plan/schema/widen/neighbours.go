@@ -40,12 +40,13 @@ func (w *widening) fitNeighbours(ctx context.Context) (*schema.Schema, model.Not
 	}
 	if changes, types := w.changes(stored, needed); len(changes) > 0 {
 		advice := contract.AfterRepair(stored.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true}))
-		return nil, nil, &GivenTypeError{contract.RefuseChanges(changes, advice+w.otherWay(changes))}
+		advice.Text += w.otherWay(changes)
+		return nil, nil, &GivenTypeError{contract.RefuseChanges(changes, advice)}
 	}
 	// Only the tasks see the values of a query, and those of rows that arrive.
 	if _, types := w.changes(stored, w.own.ToAdd.Schema); err == nil && len(types) > 0 && w.own.Input.Rows == 0 {
 		advised, n := *stored, *stored.Neighbours
-		n.Advice = contract.AfterRepair(n.Repair(ctx, existing.Conversion{Types: types}))
+		n.Advice = contract.AfterRepair(n.Repair(ctx, existing.Conversion{Types: types})).Text
 		advised.Neighbours = &n
 		w.Dataset = &advised
 	}
@@ -145,7 +146,8 @@ func (w *widening) widenLent(column string, refusal error) error {
 	if ok && !contract.Differ(old, both) {
 		if errors.As(refusal, new(*contract.OtherType)) && w.Purpose != schemas.ForResult {
 			changes := []contract.Change{{Stored: old, Own: own, In: w.Dataset.Neighbours.Having(old)}}
-			return &GivenTypeError{contract.RefuseChanges(changes, "convert it with "+typeOptions(changes, false))}
+			advice := model.Phrase{Text: "convert it with " + typeOptions(changes, false)}
+			return &GivenTypeError{contract.RefuseChanges(changes, advice)}
 		}
 		text, err := hive.Node(column, "string") // as for a number with more digits than a double keeps
 		if err != nil {
