@@ -34,6 +34,7 @@ var notAdvice = []string{
 	"it is for a single file: use `sluice convert`", "by a condition, use `sluice delete --where`",
 	"`sluice query` can copy a column", "compute other columns with `sluice query`", "compute the column with `sluice query`",
 	"or compute it with `sluice query`", "change its values with `sluice query`",
+	"which `sluice query` computes", "that `sluice query` computes",
 	"compute a column with `sluice query`", "`sluice query` computes other columns", "by a list with `sluice query`",
 	"filter by a list with `sluice query`", "(use `sluice query` for that)",
 	// commands that print rows
