@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/plantest"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/rowchange"
@@ -172,6 +173,10 @@ func TestAFileThatArrivesAfterTheSurvey(t *testing.T) {
 	}.CheckSurveys(t, func(t *testing.T, s *survey.Survey) (any, error) {
 		plantest.Write(t, plantest.Files{"out/day=1/late.parquet": rows + "1,5"})
 		defer func() { plantest.Must(t, os.Remove("out/day=1/late.parquet")) }()
+		if s.Job.Replaces == compiled.ReplaceAll { // the gate finds the file that the job would drop unread
+			_, _, err := gated(t, s, list(t, s))
+			return nil, err
+		}
 		return removed(t, s)
 	})
 }
