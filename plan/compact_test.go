@@ -49,8 +49,8 @@ func compacted(t *testing.T, dir string, on model.OnBadFile) *survey.Survey {
 	return s
 }
 
-// names returns the files that a job reads, in the order of its splits.
-func names(t *testing.T, s *survey.Survey) string {
+// chosenNames returns the files that a job reads, in the order of its splits.
+func chosenNames(t *testing.T, s *survey.Survey) string {
 	t.Helper()
 	var out []string
 	if s.Nothing == "" {
@@ -68,14 +68,14 @@ func names(t *testing.T, s *survey.Survey) string {
 }
 
 func TestCompactionKeepsTheOrderOfRows(t *testing.T) {
-	if got := names(t, compacted(t, lake(t), "")); got != "p=1/c p=1/b p=1/a p=2/c p=2/b p=2/a" {
+	if got := chosenNames(t, compacted(t, lake(t), "")); got != "p=1/c p=1/b p=1/a p=2/c p=2/b p=2/a" {
 		t.Errorf("by time: %s", got)
 	}
 	sorted := compacted(t, lake(t, parquet.WithSortingColumns([]parquet.SortingColumn{{ColumnIdx: 0}})), "")
 	if got := sorted.Job.SortWithin; !slices.Equal(got, []string{"type"}) {
 		t.Errorf("rows that are recorded as sorted by type are sorted by %q", got)
 	}
-	if got := names(t, sorted); !strings.HasPrefix(got, "p=1/a ") && !strings.HasPrefix(got, "p=2/a ") {
+	if got := chosenNames(t, sorted); !strings.HasPrefix(got, "p=1/a ") && !strings.HasPrefix(got, "p=2/a ") {
 		t.Errorf("by type: %s", got)
 	}
 }
@@ -84,12 +84,12 @@ func TestADamagedFileStopsOnlyItsPartition(t *testing.T) {
 	dir := lake(t)
 	write(t, filepath.Join(dir, "p=2", "d.parquet"), "PAR1 unfinished")
 	s := compacted(t, dir, "")
-	if got := names(t, s); got != "p=1/c p=1/b p=1/a" || len(s.Notes) != 1 ||
+	if got := chosenNames(t, s); got != "p=1/c p=1/b p=1/a" || len(s.Notes) != 1 ||
 		!strings.Contains(s.Notes[0].String(), "p=2/d.parquet") {
 		t.Errorf("read %s, notes %q", got, s.Notes)
 	}
 	s = compacted(t, dir, model.BadFileSkip)
-	if got := names(t, s); got != "p=1/c p=1/b p=1/a p=2/c p=2/b p=2/a" || len(s.Skipped) != 1 {
+	if got := chosenNames(t, s); got != "p=1/c p=1/b p=1/a p=2/c p=2/b p=2/a" || len(s.Skipped) != 1 {
 		t.Errorf("read %s, skipped %v", got, s.Skipped)
 	}
 }
@@ -106,7 +106,7 @@ func TestDamagedPagesAreFoundBeforeFilesAreReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := compacted(t, dir, model.BadFileSkip)
-	if got := names(t, s); strings.Contains(got, "p=2/b") || !strings.Contains(got, "p=2/a") {
+	if got := chosenNames(t, s); strings.Contains(got, "p=2/b") || !strings.Contains(got, "p=2/a") {
 		t.Errorf("read %s", got)
 	}
 	r, _, err := replace.OfFiles(replace.Findings{Survey: s, Changes: &rowchange.Result{}}, nil)
@@ -137,7 +137,7 @@ func TestFilesOfOneSchemaAreMerged(t *testing.T) {
 		}
 	}
 	s := compacted(t, dir, "")
-	if got := names(t, s); got != "a b d e g h" || len(s.Notes) != 1 ||
+	if got := chosenNames(t, s); got != "a b d e g h" || len(s.Notes) != 1 ||
 		!strings.Contains(s.Notes[0].String(), "3 small files") {
 		t.Errorf("read %s, notes %q", got, s.Notes)
 	}
@@ -146,7 +146,7 @@ func TestFilesOfOneSchemaAreMerged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := names(t, compacted(t, dir, "")); got != "c f i" {
+	if got := chosenNames(t, compacted(t, dir, "")); got != "c f i" {
 		t.Errorf("the next run reads %s", got)
 	}
 }
