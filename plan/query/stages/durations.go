@@ -159,6 +159,9 @@ func (j *Queries) withStoredUnits(ctx context.Context) (_ *Queries, err error) {
 			return nil, err
 		}
 	}
+	if _, err := j.checkUnits(); err != nil { // for numbers of Avro that are only copied, it has the better advice
+		return nil, err
+	}
 	all := j.amounts()
 	if all.Clash != nil {
 		a, b := all.Clash[0], all.Clash[1]

@@ -103,8 +103,8 @@ type findings struct {
 	computed []model.Computation
 }
 
-// look returns the job with the reading that its queries need.
-func look(ctx context.Context, c Config, job compiled.Job, out output.Output) (*Queries, error) {
+// lookUntilRight returns the job with the reading that its queries need.
+func lookUntilRight(ctx context.Context, c Config, job compiled.Job, out output.Output) (*Queries, error) {
 	j, refusal := lookOnce(ctx, c, job, out)
 	if (refusal != nil && (j == nil || !j.misfit)) || (refusal == nil && j.Result.Nothing != "") {
 		return j, refusal

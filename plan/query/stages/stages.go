@@ -151,7 +151,7 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 	if err != nil {
 		return nil, err
 	}
-	j, err := look(ctx, c, job, out)
+	j, err := lookUntilRight(ctx, c, job, out)
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
 	}
