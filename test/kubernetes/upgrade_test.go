@@ -63,7 +63,8 @@ func TestAnUpgradeChangesNoImmutableField(t *testing.T) {
 func TestUpgradeFromTheLastRelease(t *testing.T) {
 	const values = small + "  replicas: 2\nallow: [s3://lake]\nhistory: {url: s3://lake/history}\n"
 	n := newNamespace(t, 600_000)
-	_, err := n.helmWith(releasedChart(t), "install", "sluice", values, "--set-string=image.tag="+n.images.last)
+	_, err := n.helmWith(releasedChart(t), "install", "sluice", values,
+		append(orInsecure(values), "--set-string=image.tag="+n.images.last)...)
 	if err != nil {
 		t.Fatal(err)
 	}
