@@ -962,6 +962,9 @@ const (
 //		Marks []string
 //		// Computations are those of the queries that have added rows, the latest ones last.
 //		Computations []Computation
+//		// Unstored are the sorted names, in lower case, of the columns that the option select has kept out of a table, if a
+//		// header or a schema has shown them. They are not new in later files.
+//		Unstored []string
 //		// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 //		AddsColumns bool
 //		// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.

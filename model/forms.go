@@ -29,6 +29,9 @@ type Forms struct {
 	Marks []string `json:"marks,omitempty"`
 	// Computations are those of the queries that have added rows, the latest ones last.
 	Computations []Computation `json:"computations,omitempty"`
+	// Unstored are the sorted names, in lower case, of the columns that the option select has kept out of a table, if a
+	// header or a schema has shown them. They are not new in later files.
+	Unstored []string `json:"unstored,omitempty"`
 	// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 	AddsColumns bool `json:"adds_columns,omitempty"`
 	// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.

@@ -46,7 +46,7 @@ func TestFirstLoadsAndDeletesLackColumnsWithoutARename(t *testing.T) {
 
 func TestARenamedColumnOfTheSelectionStopsItsFile(t *testing.T) {
 	testpart.Only(t, "gate")
-	for _, format := range []string{"parquet"} {
+	for _, format := range []string{"parquet", "delta"} {
 		s := newScene(t, "", "")
 		job := "repartition zone --out mart --new --settle 0s --format " + format + " --select "
 		s.write("zone/day=1/1.csv", "id,city,note\n1,Graz,a\n")

@@ -54,7 +54,8 @@ func (r *Request) checkNeeded(ctx context.Context, own *schemas.Columns, fit *sc
 		job.GivenTypes().Columns())
 	if d != nil {
 		n.MergeSchema = n.MergeSchema || existing.OptionsOf(job, d.Description.Forms).MergeSchema || d.Contract().Open
-		n.Known = slices.Concat(n.Known, d.KnownNames(), parquet.ColumnNames(d.Schema), d.DirectoryNames())
+		n.Known = slices.Concat(n.Known, d.KnownNames(), parquet.ColumnNames(d.Schema), d.DirectoryNames(),
+			d.Description.Forms.Unstored)
 	}
 	if job.DeleteWhere != "" {
 		isValue := func(c contract.Need) bool { return c.Use == contract.InSelection || c.Use == contract.InLayout }

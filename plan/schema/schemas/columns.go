@@ -66,6 +66,17 @@ func (c *Columns) selectedNulls(job *compiled.Job) []string {
 	return lists.Filter(job.Select, func(name string) bool { return c.Lacks(name) || slices.Contains(c.unseen, name) })
 }
 
+// Unselected returns the columns that the job leaves out, as far as headers or schemas name them.
+func (c *Columns) Unselected(job *compiled.Job) (names []string) {
+	if len(job.Select) == 0 || (c.Input.Records != nil && c.Input.Records.Format == model.FormatNDJSON) {
+		return nil
+	}
+	for _, k := range c.Input.Kinds {
+		names = append(names, lists.Without(parquet.ColumnNames(k.Schema), job.Select)...)
+	}
+	return names
+}
+
 // HasDeletes reports whether rows of the input can be deletes.
 func (c *Columns) HasDeletes() bool { return c.marked }
 
