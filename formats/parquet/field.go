@@ -48,8 +48,8 @@ func NoColumn(columns []string, name string) error {
 	}
 	if IsExpression(columns, name) {
 		return model.Failf(model.ReasonUser, "the input has no column %q: the only functions are year(ts), month(ts), "+
-			"day(ts), hour(ts), date(ts) and date_trunc('month', ts) in --partition-by, as in 'date(ts) as dt'; "+
-			"compute other columns with `sluice query`", name)
+			"day(ts), hour(ts), date(ts), date_trunc('month', ts) and nullif(c, '') in --partition-by, as in "+
+			"'date(ts) as dt'; compute other columns with `sluice query`", name)
 	}
 	return model.Failf(model.ReasonUser, "the input has no column %q: %s", name, Alternatives("columns", columns, name))
 }
