@@ -558,6 +558,8 @@ type WriteOutput struct {
 	Work         WorkTime `json:"work,omitzero"`
 	// LostHash is the hash of the rows that masks have left out, with Reading.HashesLost. Filtered includes them.
 	LostHash ContentHash `json:"lost_hash,omitzero"`
+	// KeyNote is the text of a note if a new partition has got another key than the default of its bucket.
+	KeyNote string `json:"key_note,omitempty"`
 }
 
 // AttemptResult is the result of a finished attempt. Exactly one field is set: Map for map tasks, Write for reduce and

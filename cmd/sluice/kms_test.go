@@ -382,6 +382,22 @@ func TestOnlyAJobThatMixesTwoKeysNeedsAStatedOne(t *testing.T) {
 	l.writes("compact s3://lake/t", "aws:kms new", "aws:kms new")
 }
 
+func TestANewPartitionNamesAKeyThatIsNotTheDefault(t *testing.T) {
+	testpart.Only(t, "gate")
+	l := newKMSLake(t)
+	l.configure("aws:kms usual", "")
+	for key, isNoted := range map[string]bool{"old": true, "usual": false} {
+		out := "s3://lake/" + key
+		l.load(out+"/day=1", "aws:kms "+key, "aws:kms "+key)
+		for _, isNew := range []bool{true, false} {
+			said := l.writes("repartition a.csv -n 1 --mode append --out "+out+"/day=2", "aws:kms "+key, "aws:kms usual")
+			if strings.Contains(said, "although the bucket's default is usual") != (isNoted && isNew) {
+				t.Errorf("with the key %s, in a new partition: %v: %s", key, isNew, said)
+			}
+		}
+	}
+}
+
 func TestSmallFilesGetTheKeyOfOneThatStays(t *testing.T) {
 	testpart.Only(t, "gate")
 	l := newKMSLake(t)

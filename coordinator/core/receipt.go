@@ -174,6 +174,9 @@ func (j *job) finalNotes(r *model.Receipt) model.Notes {
 		notes = slices.Concat(layout.RemovalNotes(r.Removed), notes)
 	}
 	notes = slices.Concat(notes, j.requests.with(r.Store).ThrottlingNotes())
+	if j.hasChanged() {
+		notes = slices.Concat(notes, j.keyNotes(notes))
+	}
 	if len(j.Published.Notes) > 0 {
 		notes = model.ShortNotes(slices.Concat(notes, j.Published.Notes))
 	}
@@ -181,6 +184,22 @@ func (j *job) finalNotes(r *model.Receipt) model.Notes {
 		notes = slices.DeleteFunc(slices.Clone(notes), func(n model.Note) bool { return n.Code == model.CodeRowsRemain })
 	}
 	return notes
+}
+
+// keyNotes returns the first note of a task about the key of a new partition, unless the plan has such a note.
+func (j *job) keyNotes(planned model.Notes) model.Notes {
+	if j.Conf.KeptKeys == nil ||
+		slices.ContainsFunc(planned, func(n model.Note) bool { return n.Code == model.CodeEncryption }) {
+		return nil
+	}
+	for _, st := range j.Stages {
+		for i := range st.Tasks {
+			if w := st.Tasks[i].Write; w != nil && w.KeyNote != "" {
+				return model.Notes{model.CodeEncryption.Note(w.KeyNote)}
+			}
+		}
+	}
+	return nil
 }
 
 // correctedNotes returns a note if computed columns had other values in the input.

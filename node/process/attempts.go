@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"errors"
+	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -122,6 +123,9 @@ func (o Attempts) Run() executor.RunFunc {
 			ScratchFree: func() int64 { return o.Scratch.Room(dir) },
 			Confine:     guard.Command, Log: o.Log,
 		}, a)
+		if bucket, ok := files.(*remote.Files); ok && err == nil && res.Write != nil {
+			res.Write.KeyNote = bucket.KeyNote()
+		}
 		err = errors.Join(err, input.Close(), unsent.close())
 		use := tally.Counts().Use()
 		if res.Map != nil {

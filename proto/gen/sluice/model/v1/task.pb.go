@@ -2844,7 +2844,9 @@ type WriteOutput struct {
 	// The hash of the rows that masks have left out.
 	LostHash *ContentHash `protobuf:"bytes,2200,opt,name=lost_hash,json=lostHash" json:"lost_hash,omitempty"`
 	// Values of the input that JobConf.recomputed has changed.
-	Corrected     int64 `protobuf:"varint,2460,opt,name=corrected" json:"corrected,omitempty"`
+	Corrected int64 `protobuf:"varint,2460,opt,name=corrected" json:"corrected,omitempty"`
+	// A note on the key that a new partition has got; empty for none.
+	KeyNote       string `protobuf:"bytes,210,opt,name=key_note,json=keyNote" json:"key_note,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3045,6 +3047,13 @@ func (x *WriteOutput) GetCorrected() int64 {
 		return x.Corrected
 	}
 	return 0
+}
+
+func (x *WriteOutput) GetKeyNote() string {
+	if x != nil {
+		return x.KeyNote
+	}
+	return ""
 }
 
 // WorkTime is how attempts spent their time, in seconds.
@@ -3689,7 +3698,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vlocal_bytes\x18\x01 \x01(\x03R\n" +
 	"localBytes\x12!\n" +
 	"\fremote_bytes\x18\x02 \x01(\x03R\vremoteBytes\x12\x1c\n" +
-	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\x97\a\n" +
+	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xb3\a\n" +
 	"\vWriteOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x128\n" +
 	"\bmanifest\x18\x02 \x01(\v2\x1c.sluice.model.v1.ManifestRefR\bmanifest\x12\x17\n" +
@@ -3718,7 +3727,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\x12\x19\n" +
 	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\x12:\n" +
 	"\tlost_hash\x18\x98\x11 \x01(\v2\x1c.sluice.model.v1.ContentHashR\blostHash\x12\x1d\n" +
-	"\tcorrected\x18\x9c\x13 \x01(\x03R\tcorrected\"\x94\x01\n" +
+	"\tcorrected\x18\x9c\x13 \x01(\x03R\tcorrected\x12\x1a\n" +
+	"\bkey_note\x18\xd2\x01 \x01(\tR\akeyNote\"\x94\x01\n" +
 	"\bWorkTime\x12\x18\n" +
 	"\areading\x18\x01 \x01(\x01R\areading\x12\x1c\n" +
 	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
