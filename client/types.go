@@ -883,6 +883,9 @@ const (
 //	// LacksUUID reports whether other jobs with the pattern write the same names.
 //	func (p FileName) LacksUUID() bool
 //
+//	// NamesAfterInput reports whether each task reads one file, after which it names its own.
+//	func (p FileName) NamesAfterInput() bool
+//
 //	// Of returns the name of a file. It leaves {value} and {input} as they are.
 //	func (p FileName) Of(task, file int, uuid string) string
 //
@@ -899,6 +902,12 @@ const (
 // DefaultFileName is the pattern that Spark uses.
 const (
 	DefaultFileName FileName = model.DefaultFileName
+)
+
+// KeptName is the pattern that a plan chooses if each input file becomes one file with the same name. Until the old file
+// is gone, the new one has a dot and the UUID before its ending. Users cannot give this pattern. It is durable.
+const (
+	KeptName FileName = model.KeptName
 )
 
 // FilesWaitError is the result of a job that has committed its work, but has left files which need a person. Running
@@ -1239,7 +1248,7 @@ type JobID = model.JobID
 //		// Unify makes a compaction write all files again that lack a column or a field of their dataset, or that Spark
 //		// misreads.
 //		Unify bool
-//		// DropFileNames permits a compaction to merge files whose names are data, such as ACME.parquet or 2026-03-01.parquet.
+//		// DropFileNames permits a job to merge files whose names are data, such as ACME.parquet or 2026-03-01.parquet.
 //		DropFileNames bool
 //
 //		// Pool is the pool of the job on a cluster. Pools with running jobs get equal shares of the threads, and so do
