@@ -71,7 +71,7 @@ func (r *Request) claim(ctx context.Context, p *Plan, before history) (err error
 			"content cannot be compared with the input: use --verify rows, and `sluice verify` afterwards", p.Job.Out)
 	default:
 		if p.Tasks.Replacement, p.Partitions, err = replace.OfTable(ctx, fsys, p.Findings); err == nil {
-			err = p.chooseEncryption(ctx, nil)
+			err = p.protect(ctx, nil)
 		}
 	}
 	if err == nil && r.Claimer != nil && p.Tasks.Nothing == "" {
@@ -134,7 +134,7 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	if err := placeEmptyFile(j, listed.Old); err != nil {
 		return err
 	}
-	if err := p.chooseEncryption(ctx, listed.Old); err != nil {
+	if err := p.protect(ctx, listed.Old); err != nil {
 		return err
 	}
 	return r.confirmHistory(ctx, fsys, p, before)

@@ -20,10 +20,10 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 )
 
-// chooseEncryption decides how a store protects the new files. It encrypts them as their table specifies, or else the
+// protect decides how a store protects the new files. It encrypts them as their table specifies, or else the
 // environment of this process, or else that of the submitter, or else with the keys of the stored files. In any case
 // they get the tags of the files that they replace. old are the plain files of the output.
-func (p *Plan) chooseEncryption(ctx context.Context, old []layout.OldFile) (err error) {
+func (p *Plan) protect(ctx context.Context, old []layout.OldFile) (err error) {
 	o, conf := p.storedOutput(old), &p.Tasks.Conf
 	if placedLater := o.dir == ""; p.Tasks.Nothing != "" || (!placedLater && !o.inBucket) {
 		return nil

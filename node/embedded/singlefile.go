@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/sluice-engine/sluice/dataset/encryption"
+	"github.com/sluice-engine/sluice/dataset/protection"
 	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/model"
@@ -225,7 +225,7 @@ func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) e
 		return writeFile(vfs.OS, f.spec.Out, f.replaces(), write)
 	}
 	use, err := withObject(ctx, f.spec.Out, func(b *storage.Bucket, key string) error {
-		ctx, err := encryption.OfSingleFile(ctx, b, f.spec.Out, f.replaces())
+		ctx, err := protection.OfSingleFile(ctx, b, f.spec.Out, f.replaces())
 		if err != nil {
 			return err
 		}
