@@ -74,6 +74,9 @@ func (g *gate) checkUnread(context.Context) error {
 		case !parquet.Visible(f.Path, f.Size):
 		case isCompanion:
 			return model.Failf(model.ReasonUser, unread, g.Job.Out, f.Path, "has the keys or headers of Kafka messages")
+		case len(g.Job.Exclude) > 0 || g.Job.OnBadFile == model.BadFileSkip: // to run the job again would not help
+			return model.Failf(model.ReasonUser, "the job replaces all files in its input %s, but leaves out %s, whose rows "+
+				"would be lost: move this file, or choose another --out", g.Job.Out, f.Path)
 		default:
 			return ChangedMeanwhile(g.Job.Out, f.Path, "added or changed")
 		}

@@ -87,5 +87,30 @@ func (g *gate) checkDirectories(context.Context) error {
 			g.notes = append(g.notes, note.QuietIf(job.DropDirectoryNames))
 		}
 	}
-	return nil
+	return g.checkRetypedDirectories()
+}
+
+// checkRetypedDirectories is checkDirectories for the stored files that a new type brings into a job.
+func (g *gate) checkRetypedDirectories() error {
+	if g.Replacement.Partial || g.Given.DropDirectoryNames {
+		return nil
+	}
+	var retyped []string
+	for _, f := range g.Files() {
+		if f.Rewritten {
+			retyped = append(retyped, f.Path)
+		}
+	}
+	if len(retyped) == 0 {
+		return nil
+	}
+	job := g.Job
+	job.Input, job.FileNameColumn = []string{job.Out}, ""
+	dirs := findPlainDirectories(&job, retyped)
+	if !dirs.Significant {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "a new type would dissolve the directories %s in %s, whose names would be lost: "+
+		"convert each of them with --type and --mode overwrite, or give the names up with --drop-directory-names",
+		model.NameSome(dirs.Lost), job.Out)
 }

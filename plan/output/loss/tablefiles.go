@@ -107,9 +107,10 @@ func areTwoTables(a, b filemeta.Existing) bool {
 }
 
 func refuseTables(job *compiled.Job, a, b string) error {
-	otherwise := OrMergeSchema(job)
-	if otherwise == "" && job.Format == model.FormatParquet {
-		otherwise = ", or merge them with `sluice compact " + quote.Word(job.Out) + " --unify --drop-file-names`"
+	otherwise := model.Phrase{Text: OrMergeSchema(job)}
+	if otherwise.Text == "" && job.Format == model.FormatParquet {
+		otherwise = model.Phrasef(", or merge them with `%s`",
+			model.Command("sluice compact "+quote.Word(job.Out)+" --unify --drop-file-names"))
 	}
 	return model.Failf(model.ReasonUser, "%s is a folder of datasets, because %s and %s have different columns, and the "+
 		"job would select rows in both: give each a directory of its own%s", job.Out, a, b, otherwise)
