@@ -9,12 +9,13 @@ import (
 func TestMessagesKnowTheirValues(t *testing.T) {
 	inner := Errorf("column %q has %.5q", "id", Value(`a "b" c`))
 	for want, err := range map[string]error{
-		`column "id" has (not shown)`:               inner,
-		`x.csv: column "id" has (not shown)`:        AsFailure(fmt.Errorf("x.csv: %w", inner), ReasonInput),
-		`(not shown): column "id" has (not shown)`:  Failf(ReasonInput, "%q: %v", Value("7"), inner),
-		"closed\ncolumn \"id\" has (not shown)":     errors.Join(errors.New("closed"), inner),
-		`it has (not shown) in row 7`:               Failf(ReasonInput, "it has %s", Phrasef("%q in row 7", Value("7"))),
-		`(not shown) is no URL of the column "url"`: Failf(ReasonInput, "%q is no URL of the column %q", Value("https://ann:secret@host/a"), "url"),
+		`column "id" has (not shown)`:              inner,
+		`x.csv: column "id" has (not shown)`:       AsFailure(fmt.Errorf("x.csv: %w", inner), ReasonInput),
+		`(not shown): column "id" has (not shown)`: Failf(ReasonInput, "%q: %v", Value("7"), inner),
+		"closed\ncolumn \"id\" has (not shown)":    errors.Join(errors.New("closed"), inner),
+		`it has (not shown) in row 7`:              Failf(ReasonInput, "it has %s", Phrasef("%q in row 7", Value("7"))),
+		`(not shown) is no URL of the column "url"`: Failf(ReasonInput, "%q is no URL of the column %q",
+			Value("https://ann:secret@host/a"), "url"),
 	} {
 		if got := ValuesOf(err).Hide(err.Error()); got != want {
 			t.Errorf("%v: got %s, want %s", err, got, want)
@@ -44,7 +45,8 @@ func TestAValueIsHiddenWhereItsMessageIsCut(t *testing.T) {
 func TestAFailureKeepsItsCommandWhenItIsWrapped(t *testing.T) {
 	f := Failf(ReasonUser, "run `%s`", Command("sluice gc out"))
 	inner := Errorf("%s", Phrasef("or run %s", Command(f.Command)))
-	for _, outer := range []*Failure{f, Failf(ReasonUser, "first: %w", f), AsFailure(fmt.Errorf("a: %w", inner), ReasonIO)} {
+	for _, outer := range []*Failure{f, Failf(ReasonUser, "first: %w", f), AsFailure(fmt.Errorf("a: %w", inner),
+		ReasonIO)} {
 		if want := "sluice gc out"; outer.Command != want {
 			t.Errorf("%v has the command %q, want %q", outer, outer.Command, want)
 		}

@@ -331,7 +331,8 @@ func (r *Run) Receipt() *model.LandingReceipt {
 	}
 	for _, a := range r.unread.aside[:min(len(r.unread.aside), model.MaxSetAside)] {
 		why := r.reasonOf(a)
-		out.SetAside = append(out.SetAside, model.SetAside{Path: a.Path, Why: a.Why, Command: why.Command, Values: why.Values})
+		out.SetAside = append(out.SetAside, model.SetAside{Path: a.Path, Why: a.Why, Command: why.Command,
+			Values: why.Values})
 	}
 	duplicates := r.duplicates()
 	out.NumDuplicates = int64(len(duplicates))

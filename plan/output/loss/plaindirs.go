@@ -110,7 +110,7 @@ func (g *gate) checkRetypedDirectories() error {
 	if !dirs.Significant {
 		return nil
 	}
-	return model.Failf(model.ReasonUser, "a new type would dissolve the directories %s in %s, whose names would be lost: "+
-		"convert each of them with --type and --mode overwrite, or give the names up with --drop-directory-names",
+	return model.Failf(model.ReasonUser, "a new type would dissolve the directories %s in %s, whose names would be "+
+		"lost: convert each of them with --type and --mode overwrite, or give the names up with --drop-directory-names",
 		model.NameSome(dirs.Lost), job.Out)
 }
