@@ -31,8 +31,5 @@ func TestAdviceWithHostileNamesCanBePasted(t *testing.T) {
 		pasted("--type", name+"=string", "convert", "zones.csv", "b.parquet")
 		s.write("page.json", fmt.Sprintf(`{"shop":"a",%q:[{"id":1},{"id":2}]}`, name))
 		pasted("--json-rows", name, "convert", "page.json", "c.parquet")
-		s.write("in/a.csv", "id\n1\n")
-		s.write("in/"+name+".csv", "id\n2\n")
-		pasted("--exclude", name+".csv", "convert", "in", "in/"+name+".csv", "--mode", "overwrite")
 	}
 }

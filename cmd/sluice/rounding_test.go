@@ -62,3 +62,24 @@ func TestNoKeyIsRounded(t *testing.T) {
 	s.write("short.csv", "k,n\n1.50,1\n1.5,2\n")
 	s.wantCSV("short.csv --unique-by k", "1.5,2")
 }
+
+func TestAQueryRoundsNoKey(t *testing.T) {
+	testpart.Only(t, "gate")
+	const a, b = "1700000000.123456788", "1700000000.123456789"
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("in/1.csv", "k,n\n"+a+",1\n"+b+",1\n"+b+",1\n")
+	for out, job := range map[string]string{
+		"plain":   "'select * from t' --unique-by k",
+		"text":    "'select * from t' --unique-by k --format csv",
+		"renamed": "'select k as id, n from t' --unique-by id",
+		"fed":     "'select * from t' --unique-by k --new --settle 0",
+	} {
+		s.must("query " + job + " --input t=in --out " + out)
+		s.wantCSV(out, a+",1", b+",1")
+	}
+	computes := "query 'select k, k + 1 > 0 as later from t' --input t=in --unique-by k --out "
+	s.must(computes + "computed")
+	s.wantCSV("computed", a+",true", b+",true")
+	s.must(computes + "rounded --type k=double")
+	s.wantCSV("rounded --select later", "true")
+}

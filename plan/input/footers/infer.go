@@ -100,6 +100,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if formats.IsText(rec.Format) {
 		r.followPartitions(&rec.Sample)
 	}
+	r.keepDigitsOfKeys(rec)
 	r.keepOffsets(rec)
 	if err := r.copyJSON(rec, sources); err != nil {
 		return err

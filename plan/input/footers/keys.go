@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -23,4 +24,11 @@ func (r *recordReader) keepDigitsOfKeys(rec *Records) {
 	}
 	meta := rec.Sample.Schema.Metadata()
 	rec.Sample.Schema = arrow.NewSchema(fields, &meta)
+}
+
+// Rounds reports whether a column is a double, and its sample has numbers that lose digits in it.
+func (r *Records) Rounds(column string) bool {
+	typ := r.TypeOf(column)
+	isRounded := func(n textinfer.Note) bool { return n.Rounded && n.Column == column }
+	return typ != nil && typ.ID() == arrow.FLOAT64 && slices.ContainsFunc(r.Sample.Notes, isRounded)
 }

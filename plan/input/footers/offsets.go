@@ -14,7 +14,6 @@ import (
 // keepOffsets reads times with offsets as text where their spelling must survive: on the way from one text format to
 // another, and for a dataset that stores them as text. An instant could not be converted back to that text.
 func (r *recordReader) keepOffsets(rec *Records) {
-	r.keepDigitsOfKeys(rec) // another type that would lose a part of the text
 	fields := rec.Sample.Schema.Fields()
 	changesFormat := formats.IsText(r.Job.Format) && r.Job.Format != rec.Format
 	for _, o := range rec.Sample.Offsets {

@@ -76,6 +76,7 @@ func (j *Queries) textColumns(ctx context.Context) (all []textColumn, err error)
 	if d != nil && d.Schema != nil {
 		all = j.storedAsText(d)
 	}
+	all = append(all, lists.Filter(j.roundedKeys(), func(c textColumn) bool { return !slices.ContainsFunc(all, c.same) })...)
 	if !formats.IsText(j.job.Format) {
 		return all, nil
 	}

@@ -113,6 +113,9 @@ func lookUntilRight(ctx context.Context, c Config, job compiled.Job, out output.
 	if err == nil && j.misfit {
 		err = refusal
 	}
+	if err == nil {
+		err = j.refuseRoundedKeys()
+	}
 	for _, refine := range []func(*Queries, context.Context) (*Queries, error){
 		(*Queries).withNanoseconds, (*Queries).withStoredUnits, (*Queries).withDates,
 	} {
