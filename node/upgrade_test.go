@@ -27,7 +27,7 @@ func TestOnlyKnownMembersThatAreNotLostCountAsOlder(t *testing.T) {
 	r.note(membership.Meta{ID: "c"}, now) // the first release publishes nothing
 	check("b:1", "c:1")
 	now = now.Add(lostAfter - time.Second)
-	r.note(membership.Meta{ID: "c", Entries: 19}, now)
+	r.note(membership.Meta{ID: "c", Entries: model.CurrentVersion}, now)
 	check("b:1")
 	now = now.Add(time.Second)
 	check()

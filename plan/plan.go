@@ -14,7 +14,7 @@
 //	tasks        divides the work, for the memory and the slots that there are.
 //	claim.go     claims and lists the output, guards it (output/guard), decides what goes (output/replace), and
 //	             refuses to lose what the user has not asked to remove (output/loss).
-//	kms.go       chooses how a store encrypts the new files.
+//	protection.go chooses the keys and tags of the new files in a store.
 //
 // Invariants:
 //

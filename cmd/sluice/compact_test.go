@@ -112,8 +112,8 @@ func TestACompactionWarnsOnceInOneStream(t *testing.T) {
 	defer log.Close()
 	code := newApp(nil, log, log, func(string) string { return "" }).execute(t.Context(), []string{"compact", dir})
 	printed, err := os.ReadFile(log.Name())
-	if err != nil || code != exitFilesWait || strings.Count(string(printed), "note: not compacted") != 1 {
-		t.Errorf("got the exit code %d and %v, want one note in:\n%s", code, err, printed)
+	if err != nil || code != exitFilesWait || strings.Count(string(printed), "not compacted") != 1 {
+		t.Errorf("got the exit code %d and %v, want the refusal once in:\n%s", code, err, printed)
 	}
 }
 

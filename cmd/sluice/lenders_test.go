@@ -255,7 +255,9 @@ func (r *outputRow) overtaken(job string, other func()) result {
 	r.env["SLUICE_TEMP_DIR"] = r.TempDir()
 	ended := make(chan result, 1)
 	go func() { ended <- r.try(job) }()
-	for isPlanned := false; !isPlanned && len(ended) == 0; time.Sleep(time.Millisecond) {
+	tick := time.NewTicker(time.Millisecond)
+	defer tick.Stop()
+	for isPlanned := false; !isPlanned && len(ended) == 0; <-tick.C {
 		for _, root := range []string{"lake/" + r.dir, r.env["SLUICE_TEMP_DIR"]} { // the claim ends the plan
 			_ = filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error {
 				name := filepath.Base(path)

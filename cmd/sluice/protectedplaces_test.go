@@ -37,9 +37,9 @@ var namedEntries = map[uint16]string{0x02: "u", 0x08: "g"}
 
 // protectedDisk describes a file by its mode, followed by the users and groups that its ACL lets read, as "640 u7 g8".
 func protectedDisk(t *testing.T) protectedPlace {
+	root := t.TempDir() + "/lake"
 	umask := unix.Umask(0o022)
 	t.Cleanup(func() { unix.Umask(umask) })
-	root := t.TempDir() + "/lake"
 	return protectedPlace{root: root, url: root, protect: protectFile, describe: describeFile}
 }
 

@@ -55,6 +55,19 @@ func TestAQueryReadsStoredTextAsText(t *testing.T) {
 	})
 }
 
+func TestAQueryOrdersNumbersThatItsOutputStoresAsText(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("first.csv", "id,price\n1,call\n")
+	s.write("second.csv", "id,price\n2,9.50\n3,100.10\n")
+	s.must("query 'from t' --input t=first.csv --out mart")
+	const into = " --input t=second.csv --out mart --mode append"
+	s.must("query 'from t order by price desc limit 1'" + into)
+	s.refused("query 'select max(id) as id, max(price) as price from t'"+into, exitUsage, "price")
+	s.must("query 'select max(id) as id, price from t where id = 2 group by price'" + into)
+	s.wantCSV("mart --sort-within id", "1,call", "2,9.50", "3,100.10")
+}
+
 func TestAQueryReadsStoredTextInFieldsAndDirectories(t *testing.T) {
 	testpart.Only(t, "e2e")
 	inEachTask(t, func(s *scene, flags string) {

@@ -196,7 +196,7 @@ func TestNamesThatNoJobHasSeenAreRefused(t *testing.T) {
 	w.refuses(w.spec(noShuffle, selects("m = 1", "id")), `no column "m"`)
 	w.refuses(w.spec(noShuffle, types("m=int")), `no column "m"`)
 	w.put("landing/3.csv", "files\n3\n")
-	w.wantAside(w.run(w.spec(noShuffle, merges, selects("", "id", "n"))), map[string]string{"3.csv": "no column"})
+	w.wantAside(w.run(w.spec(noShuffle, merges, selects("", "id", "n"))), map[string]string{"3.csv": "lacks the column"})
 	w.wantRows(`{"id":1,"n":null}`, `{"id":2,"n":null}`)
 }
 

@@ -288,7 +288,7 @@ func TestRowsThatDoNotFitATableAreRefused(t *testing.T) {
 		w.put(name, c.text)
 		w.refuses(w.job(w.of(name, model.ModeAppend), c.change), c.words...)
 	}
-	w.refuses(w.job(w.of("null.csv", model.ModeAppend), by("bucket(4", "id)"),
+	w.refuses(w.job(w.of("null.csv", model.ModeAppend), by("bucket(id", "four)"),
 		func(s *model.JobSpec) { s.Out = "table:db.new" }), "bucket[16](id)")
 	if m := w.catalog.Metadata("db.mart"); m.CurrentSnapshot() != nil {
 		t.Errorf("the table has the snapshot %v, want none", m.CurrentSnapshot())

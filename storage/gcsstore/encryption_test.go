@@ -37,7 +37,9 @@ func TestAnObjectAndItsPartsGetTheirKey(t *testing.T) {
 	_, b := open(t)
 	rule := model.Encryption{Dir: "gs://lake/t", Method: model.ByGoogleKMS, Key: key}
 	up, err := b.Stage(t.Context(), "t/a", storage.StageOptions{PartBytes: 5 << 20, Buffers: storage.NewBuffers(32 << 20),
-		Token: "token", Encryption: func(context.Context) (model.Encryption, error) { return rule, nil }})
+		Token: "token", Protection: func(context.Context) (model.Encryption, storage.Tags, error) {
+			return rule, "", nil
+		}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow-go/v18/arrow"
+
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/sqltype"
@@ -37,8 +39,8 @@ func (j *Queries) withText(ctx context.Context) (*Queries, error) {
 	if err != nil || len(all) == 0 {
 		return j, err
 	}
-	// The jobs that have stored text have also computed with text, unless the query cannot: it may have zip > 5.
-	first := lists.Filter(all, func(c textColumn) bool { return c.stored || !j.needsValues(c) })
+	// The jobs that have stored text have also computed with text, unless the query cannot: it may have zip + 1.
+	first := lists.Filter(all, func(c textColumn) bool { return (c.stored && !j.ordersNumbers(c)) || !j.needsValues(c) })
 	second := lists.Filter(all, func(c textColumn) bool { return !j.needsValues(c) })
 	choices := [][]textColumn{first}
 	if len(second) < len(first) {
@@ -177,6 +179,22 @@ func isIn(table, column string) func(query.Origin) bool {
 // would refuse the NaN that Python writes, while the cells accept it.
 func (j *Queries) needsValues(c textColumn) bool {
 	return c.option.Type == "json" || j.examinesColumn(c.input, c.option.Column)
+}
+
+// ordersNumbers reports whether a query compares the numbers of a column by their order. As text, 9.50 would exceed
+// 100.10.
+func (j *Queries) ordersNumbers(c textColumn) bool {
+	in := j.inputs[c.input].Schema.Input
+	if !in.IsText() || in.InPaths(c.option.Column) {
+		return false
+	}
+	typ := in.Records.TypeOf(c.option.Column)
+	if typ == nil || (!arrow.IsInteger(typ.ID()) && !arrow.IsFloating(typ.ID()) && !arrow.IsDecimal(typ.ID())) {
+		return false
+	}
+	return slices.ContainsFunc(j.steps, func(s *step) bool {
+		return slices.ContainsFunc(j.inInputs(s, query.Copy{From: s.division.Compared}).From, isIn(c.input, c.option.Column))
+	})
 }
 
 // examinesColumn reports whether a program may do more with a column of an input than to pass it on.
