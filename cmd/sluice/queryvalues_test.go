@@ -63,7 +63,7 @@ func TestAQueryOrdersNumbersThatItsOutputStoresAsText(t *testing.T) {
 	s.must("query 'from t' --input t=first.csv --out mart")
 	const into = " --input t=second.csv --out mart --mode append"
 	s.must("query 'from t order by price desc limit 1'" + into)
-	s.refused("query 'select max(id) as id, max(price) as price from t'"+into, exitUsage, "price")
+	s.refused("query 'select max(id) as id, max(price) as price from t'"+into, exitFailed, "price")
 	s.must("query 'select max(id) as id, price from t where id = 2 group by price'" + into)
 	s.wantCSV("mart --sort-within id", "1,call", "2,9.50", "3,100.10")
 }

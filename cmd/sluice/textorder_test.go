@@ -104,3 +104,13 @@ func TestAConditionDoesNotOrderCategoriesByTheAlphabet(t *testing.T) {
 	s.wantCSV(`in --where "size < text 'mid'"`, "3,large")
 	s.wantCSV(`in --where "size < 'mid'" --type size=string`, "3,large")
 }
+
+func TestADeleteComparesHoursWithoutAZero(t *testing.T) {
+	for _, layout := range []string{"", " --partition-by t"} {
+		s := newScene(t, "", "")
+		s.write("in.csv", "id,t\n1,9:05:00\n2,14:30:00\n3,18:00:00\n")
+		s.must("repartition in.csv --out mart" + layout)
+		s.must(`delete mart --where "t > '17:00:00'"`)
+		s.wantCSV("mart --select id --sort-within id", "1", "2")
+	}
+}

@@ -26,7 +26,8 @@ const textWord = "text"
 // bounds that they have found in that order.
 func AsText(text string) string {
 	value := "'" + strings.ReplaceAll(text, "'", "''") + "'"
-	if _, isTime := parseTime(text); isTime || isOtherTime(text) || shortDate().MatchString(text) {
+	_, isClock := clockOf([]byte(text))
+	if _, isTime := parseTime(text); isTime || isClock || isOtherTime(text) || shortDate().MatchString(text) {
 		return textWord + " " + value
 	}
 	return value
@@ -42,7 +43,7 @@ type timeFormats struct{ date, timestamp string }
 // OrdersTextByTime reports whether the patterns of ReadTimesAs can matter. f may be nil.
 func (f *Filter) OrdersTextByTime() (found bool) {
 	if f != nil {
-		f.root.each(func(n *node) { found = found || (n.test != nil && n.test.time != nil) })
+		f.root.each(func(n *node) { found = found || (n.test != nil && n.test.time != nil && n.test.time.clock == nil) })
 	}
 	return found
 }
@@ -50,6 +51,8 @@ func (f *Filter) OrdersTextByTime() (found bool) {
 // timeBound is the time by which a column of text is ordered.
 type timeBound struct {
 	textvalue.Time
+	// clock takes the place of Time for a time of day without a date.
+	clock *clock
 	// isDay reports a date without a time. It is compared with the day that a text spells, in whatever zone.
 	isDay bool
 	// before and after are its day, or else those next to its day in UTC. No zone moves a text beyond them to its other
@@ -82,6 +85,10 @@ func hasYearFirst(text string) bool { return leadingDigits(text) == len("2025") 
 // timeBoundOf returns the bound for a value that a column of text is ordered by; nil if the value is no time.
 func (f *Filter) timeBoundOf(column, text string) (_ *timeBound, err error) {
 	b := &timeBound{column: column, text: text, hasOptions: f.formats != nil}
+	if c, isClock := clockOf([]byte(text)); isClock {
+		b.clock = &c
+		return b, nil
+	}
 	if written, isTime := parseTime(text); isTime {
 		utc, problem := written.inUTC(true)
 		if problem != "" { // such as 2025-01-01 report
@@ -116,6 +123,9 @@ func (f *Filter) timeBoundOf(column, text string) (_ *timeBound, err error) {
 
 // compare compares a text with the bound.
 func (b *timeBound) compare(value []byte) (int, error) {
+	if b.clock != nil {
+		return b.compareClock(value), nil
+	}
 	if textvalue.BeginsWithDay(value) { // nearly all values need no parsing
 		switch day := value[:len(time.DateOnly)]; {
 		case bytes.Compare(day, b.before) < 0:
@@ -182,6 +192,13 @@ func (b *timeBound) errOpen(value string) error {
 // mayAsTimes is node.may for texts between two bounds, which are in the order of their characters.
 func (n *node) mayAsTimes(low, high []byte) (canHold, canFail bool) {
 	b := n.test.time
+	if b.clock != nil && len(low) > 0 && bytes.Equal(low, high) {
+		holds := n.accepts(b.compareClock(low))
+		return holds, !holds
+	}
+	if b.clock != nil {
+		return true, true // 1:05 lies between 10:00 and 23:00
+	}
 	if !textvalue.BeginsWithDay(low) || !textvalue.BeginsWithDay(high) || !bytes.Equal(low[:2], high[:2]) {
 		return true, true // a date of any year can lie between them
 	}

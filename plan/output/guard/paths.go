@@ -53,7 +53,7 @@ func Paths(job *compiled.Job) error {
 		if in == to && job.Replaces != compiled.ReplaceAll && !job.InPlace() {
 			if !job.NeedsEmpty() { // it is to keep the other rows, which an overwrite with its options can lose
 				return model.Failf(model.ReasonUser, "output %s is the input, and the job cannot add rows to what it reads: "+
-					"write them to another place first, and add them from there", job.Out)
+					"write them to another --out first, and add them from there", job.Out)
 			}
 			return model.Failf(model.ReasonUser,
 				"output %s is the input: choose another --out, or replace the input with --mode overwrite", job.Out)
