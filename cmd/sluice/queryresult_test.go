@@ -257,8 +257,8 @@ func TestAQueryNeverCommitsOverAChangeThatItHasNotSeen(t *testing.T) {
 					if q.isTable {
 						s.must("repartition b.csv --mode append " + out)
 					} else { // a claim would keep a job out, but not another program
-						s.must("convert b.csv other.parquet")
-						q.copyInto("other.parquet")
+						s.must("convert b.csv data_0.parquet")
+						q.copyInto("data_0.parquet")
 					}
 				}}
 				c.when(i)

@@ -115,7 +115,7 @@ func (n *fileNeighbour) write(name, content string) {
 }
 
 func (n *fileNeighbour) newName(id int) string {
-	return fmt.Sprintf("mart/%s/other-%d.parquet", dirOf(id), len(n.written))
+	return fmt.Sprintf("mart/%s/other-%010d.parquet", dirOf(id), len(n.written))
 }
 
 func (n *fileNeighbour) add(ids ...int) { n.write(n.newName(ids[0]), n.parquetOf(ids...)) }

@@ -172,12 +172,12 @@ func TestRowsOfSymbolicLinksAreNotDoubled(t *testing.T) {
 	h := newHistory(t, outputKinds[0], 1)
 	h.other.add(h.arriving(0)...)
 	h.put("elsewhere/a.parquet", h.parquetOf(300))
-	h.must(os.Symlink(h.path("elsewhere/a.parquet"), h.path("mart/part=p0/other-9.parquet")))
+	h.must(os.Symlink(h.path("elsewhere/a.parquet"), h.path("mart/part=p0/other-0000000009.parquet")))
 	widening, inPlace := h.loading(model.ModeAppend, "1.5", 1).spec, h.base
 	widening.Widen = true
 	inPlace.Input, inPlace.Mode = []string{inPlace.Out}, model.ModeOverwrite
 	for _, spec := range []model.JobSpec{h.compacting().spec, widening, inPlace} {
-		h.refuses(spec, "other-9.parquet", "symbolic link")
+		h.refuses(spec, "other-0000000009.parquet", "symbolic link")
 	}
 	h.must(os.Symlink(h.path("elsewhere"), h.path("mart/part=p1")))
 	linked := h.loading(model.ModeOverwritePartitions, "1", 1).spec
@@ -298,7 +298,7 @@ func TestTheLastCheckTakesFewRoundTrips(t *testing.T) {
 			w := newWorld(t, true)
 			content := w.parquetOf(1)
 			for i := range c.dirs * c.filesEach {
-				w.put(fmt.Sprintf("mart/day=%d/%d.parquet", i%c.dirs, i), content)
+				w.put(fmt.Sprintf("mart/day=%d/%d.parquet", i%c.dirs, i/c.dirs), content)
 			}
 			for i := range c.others {
 				w.put(fmt.Sprintf("mart/day=%d/.%d.crc", 1000+i/10, i), "sum")
