@@ -87,7 +87,7 @@ func onlyObject(src record.Source, encoding string) (_ []byte, err error) {
 		_, err = s.skip()
 		switch {
 		case err == nil && s.peek() != 0, err != nil && (whole || s.i <= len(s.b)-nearEnd):
-			return nil, nil //nolint:nilerr // other objects follow, or the reader of the rows reports the damage
+			return nil, nil // other objects follow, or the reader of the rows reports the damage
 		case whole:
 			return s.b, nil
 		}

@@ -182,7 +182,7 @@ func (e *Error) Quotes() string {
 		return ""
 	}
 	for i, c := range e.Message {
-		beginsWord := i == 0 || !(unicode.IsLetter(rune(e.Message[i-1])) || unicode.IsDigit(rune(e.Message[i-1])))
+		beginsWord := i == 0 || (!unicode.IsLetter(rune(e.Message[i-1])) && !unicode.IsDigit(rune(e.Message[i-1])))
 		if c == '"' || c == '\'' || (beginsWord && unicode.IsDigit(c)) {
 			return e.Message[i:]
 		}

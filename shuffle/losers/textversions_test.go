@@ -22,7 +22,8 @@ func ascends(t *testing.T, values string, order Order) bool {
 	c := column{order: order}
 	var last []byte
 	for i, value := range strings.Split(values, "|") {
-		key, err := []byte(value), error(nil)
+		key := []byte(value)
+		var err error
 		if order != ByBytes {
 			if key, err = c.appendOrdered(nil, key); err != nil {
 				t.Errorf("%s: %v", values, err)

@@ -32,7 +32,7 @@ func (p *Plan) SetReplaced(s *table.Snapshot) {
 			if !p.Replacement.Partial {
 				partition = PartitionName(source.SpecOf(s, f.Partition.Spec), f.Partition)
 			}
-			p.Replaced.Add(&p.Replacement, old, partition, f.Location)
+			p.Add(&p.Replacement, old, partition, f.Location)
 		}
 	}
 }
