@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
@@ -48,7 +49,7 @@ func TestNoJobMixesNamesThatAreData(t *testing.T) {
 		`query "from d" --input d=d --out d --mode overwrite`,
 		`query "from d" --input d=d --out d --mode overwrite_partitions`,
 	} {
-		s := newScene(t, "", "")
+		s := newScene(t, "", duckdbtest.Program(t).Path)
 		s.namedFiles("d/k=1", "train test")
 		s.refused(job, exitUsage, "k=1/test.parquet and k=1/train.parquet", "--drop-file-names")
 		s.wantIDs("d/k=1/test.parquet", "1")
@@ -60,7 +61,7 @@ func TestNoJobMixesNamesThatAreData(t *testing.T) {
 
 func TestAQueryMayReplaceOtherPartitionsThanThoseWithNames(t *testing.T) {
 	testpart.Only(t, "gate")
-	s := newScene(t, "", "")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.namedFiles("d/k=1", "train test")
 	s.namedFiles("d/k=2", "part-0 part-1")
 	s.quietly(`query "from d where k = 2" --input d=d --out d --mode overwrite_partitions`)
