@@ -19,7 +19,7 @@ def report(script: scripts.Script, old: list[Outcome], new: list[Outcome], relea
     for step, was, now in zip(script.steps, old, new, strict=True):
         printed += now.printed
         found, reasons = [], set()
-        if step.must_succeed and was.facts["exit"] != 0:
+        if step.must_succeed and was.facts["exit"] not in (0, 5):  # with 5, the job has run but has left files
             found.append(f"the release fails: {was.printed}")
         for difference in differences(was.facts, now.facts):
             explained = {c.reason for c in intended.SINCE.get(release, []) if c.explains(difference, printed)}
