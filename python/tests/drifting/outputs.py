@@ -106,7 +106,7 @@ class Query(Directory):
     def job(self, day: int, paths: list[str]) -> list[str]:
         inputs = [word for path in (["landing"] if self.feed.new else paths) for word in ("--input", f"t={path}")]
         sql = self.sql(day, ["id", *self.feed.listed] if self.feed.listed else ["*"], "status")
-        order = ["--newest-by", "id"] * self.feed.marked  # a result has none, and each id has one row
+        order = ["--newest-by", "status"] * self.feed.marked  # a result has none, and each id has one row
         # With more memory, each job would start a second DuckDB in advance.
         return ["query", sql, *inputs, *self.target(), *self.mode(day), *order, "--memory-limit", "256MiB"]
 
