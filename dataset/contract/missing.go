@@ -148,6 +148,19 @@ func (n *Needs) adviseRename(c Need, added []string) string {
 	return fmt.Sprintf("if %q is its new name, %s", name, how)
 }
 
+// AdviseUnknownName returns the beginning of the advice for a column that a file may have under a name which is not
+// known; "" if the option select leaves the column out.
+func AdviseUnknownName(column string, selected []string) string {
+	term := "NEW as " + inTerm(column)
+	switch {
+	case len(selected) == 0:
+		return "if it has a new name, add --select " + quote.Word("*, "+term) + "; else "
+	case slices.Contains(selected, column):
+		return "if it has a new name, write " + quote.Word(term) + " in --select; else "
+	}
+	return ""
+}
+
 // inTerm returns a name as it is written in a term of the option select.
 func inTerm(name string) string {
 	isSpecial := func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }

@@ -233,7 +233,10 @@ func RefuseLacked(job *compiled.Job, file string, lacked []schema.Node) error {
 		names = append(names, strconv.Quote(n.Path()))
 		types = append(types, shell.Join("--type", coltype.Text(column.Name(), contract.TypeName(column))))
 	}
-	advice := "add the column to the input, or confirm null with " + strings.Join(slices.Compact(types), " ")
+	advice := "add the column, or confirm null with " + strings.Join(slices.Compact(types), " ")
+	if n := lacked[0]; n == declared.Top(n) {
+		advice = contract.AdviseUnknownName(n.Name(), job.Select) + advice
+	}
 	if job.IsStaged {
 		advice = "add the column to the query, as NULL if you want that"
 	}

@@ -11,8 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/schema/widen"
 )
 
 // pageCodec is the codec of pages whose rows are written in another format than Parquet: they are decoded again soon.
@@ -20,22 +18,9 @@ const pageCodec = "snappy"
 
 // readAs configures how tasks read the input.
 func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
-	if d := m.schema.Dataset; d != nil && !d.Text() {
-		conf.TypesOf, conf.Widen, conf.NewColumns = m.job.Out, widen.Advice(m.job), m.newColumns(d)
-	}
-	if d := m.schema.Feed.Dataset(); d != nil {
-		conf.TypesOf, conf.Widen, conf.NewColumns = d.Dir, widen.Advice(m.job), m.newColumns(d)
-	}
-	if d := m.schema.Dataset; d.IsLent() && !d.Text() {
-		conf.TypesOf, conf.Widen = d.Dir, d.Neighbours.Advice
-		conf.Lent = true
-		if m.schema.Input.IsText() { // the job begins again for a value that does not fit, and its plan names the repair
-			conf.NewColumns = parquet.ColumnNames(m.schema.Input.Records.Lane.Parquet)
-		}
-	}
-	if m.schema.Table != nil && (m.schema.Dataset != nil || !m.schema.Input.IsText()) {
-		conf.TypesOf, conf.Widen = m.job.Out, m.job.TableCommand()
-	}
+	stored := m.schema.StoredTypes(m.job)
+	conf.TypesOf, conf.Widen = stored.Of, stored.Widen
+	conf.NewColumns, conf.Lent = stored.NewColumns, stored.Lent
 	if before := m.schema.Declared.Before; len(before) > 0 && m.schema.Input.Rewrites() {
 		var err error
 		if conf.Declared, err = json.Marshal(before); err != nil {
@@ -58,21 +43,6 @@ func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	var err error
 	conf.RecordSchema, err = parquet.EncodeSchema(own, nil)
 	return err
-}
-
-// newColumns returns the columns of text whose types a dataset does not determine: it lacks them, or has no value in
-// them.
-func (m *maker) newColumns(d *existing.DataSet) (names []string) {
-	if !m.schema.Input.IsText() {
-		return nil
-	}
-	valueless := d.EmptyLeaves()
-	for _, name := range parquet.ColumnNames(m.schema.Input.Records.Lane.Parquet) {
-		if old := d.Column(name); old == nil || valueless.All(old) {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // writeAs sets the format of the output files. It refuses columns that the format cannot store before any row is read.

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/landing"
-	"github.com/sluice-engine/sluice/plan/schema/widen"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
 )
 
@@ -296,7 +296,7 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 
 // presentRowsWithWiden is presentRowsOf for the altered files. It gives the job --widen if that makes their values fit.
 func (n *source) presentRowsWithWiden(ctx context.Context) (presentRows, error) {
-	if d := n.output.Dataset; d.HasFiles() && widen.Advice(&n.job) != "" {
+	if d := n.output.Dataset; d.HasFiles() && schemas.WidenAdvice(&n.job) != "" {
 		wider := &source{fs: n.fs, job: n.job, run: n.run, output: n.output}
 		wider.output.Dataset = datasetWith(d, d.Description.Forms)
 		wider.job.Widen, wider.output.Dataset.Widen = true, true

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/landing"
@@ -197,9 +198,19 @@ func (c *selection) runSteps(ctx context.Context, r survey.Request, files []parq
 	return survey.Run(ctx, r, listing.Listing{Files: files, Placing: c.placing})
 }
 
-// surveyOf returns the survey of the job for some of its files.
+// surveyOf returns the survey of the job for some of its files. If a step reads a value that needs another type than
+// the sample has shown, the job gets that type, and the file is not set aside.
 func (c *selection) surveyOf(ctx context.Context, files []parquet.Found) (*survey.Survey, error) {
-	return c.runSteps(ctx, c.request, files)
+	for {
+		s, err := c.runSteps(ctx, c.request, files)
+		f, ok := errors.AsType[*model.Failure](err)
+		if !ok || f.Type == "" {
+			return s, err
+		}
+		if c.request.Job, ok = c.request.Job.WithLateType(coltype.Parse(f.Type)); !ok {
+			return nil, err
+		}
+	}
 }
 
 // checkOneFile compares one file with the output. The file needs only the partition columns: the others may be null.

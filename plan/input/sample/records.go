@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
-	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -21,12 +21,12 @@ type Records struct {
 	FS    vfs.FS
 	Job   *compiled.Job
 	Input *footers.Input
-	// Dataset is the dataset to which the job adds files; nil if there is none.
-	Dataset *existing.DataSet
+	// Schema is nil until it is complete. The error for a value that does not fit then has no advice.
+	Schema *schemas.Schema
 }
 
 func (r *Reader) records() Records {
-	return Records{FS: r.FS, Job: r.Job, Input: r.Schema.Input, Dataset: r.Schema.Dataset}
+	return Records{FS: r.FS, Job: r.Job, Input: r.Schema.Input, Schema: r.Schema}
 }
 
 // eachRecordRows does the same as EachBatch for a range of a file that is not Parquet.
@@ -76,8 +76,11 @@ func (r Records) EachBatch(ctx context.Context, ref RowGroup, m *unify.Mapping,
 	o := r.Input.Records.OptionsOf(f.Dialect)
 	m.Apply(r.Job.Asked(), r.Input.Kinds[r.Input.KindOf[ref.File]].Declared)
 	o.Unread = r.Input.Records.Unread(m)
-	if r.Dataset == nil || r.Dataset.Text() { // otherwise the output determines the types
-		o.Inferred = r.Job.Schema == "" && r.Input.IsText()
+	if o.Inferred = r.Schema != nil && r.Job.Schema == "" && r.Input.IsText(); o.Inferred {
+		stored := r.Schema.StoredTypes(r.Job)
+		o.TypesOf, o.Widen = stored.Of, stored.Widen
+		o.NewColumns, o.ToTable = stored.NewColumns, r.Schema.ToTable()
+		o.Wider = r.Job.Widen
 	}
 	span, err := r.Input.RangeOf(ctx, r.FS, ref.File, ref.Index)
 	if err != nil || span.Length == 0 {

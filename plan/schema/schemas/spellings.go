@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -55,13 +56,14 @@ func (b *builder) spellAsNamed() error {
 	return err
 }
 
-// isSpelling reports whether the dataset or a file has a column with exactly this name.
+// isSpelling reports whether the dataset, the feed of a query or a file has a column with exactly this name. For a part
+// of the files, the others can have it.
 func (b *builder) isSpelling(name string) bool {
-	if b.Dataset != nil {
-		if n, _ := b.Dataset.Known(name); n != nil { // a later step reports the error
+	if d := cmp.Or(b.Feed.Dataset(), b.Dataset); d != nil {
+		if n, _ := d.Known(name); n != nil { // a later step reports the error
 			return true
 		}
 	}
 	has := func(k footers.Kind) bool { return k.Schema.Root().FieldIndexByName(name) >= 0 }
-	return slices.ContainsFunc(b.out.Input.Kinds, has)
+	return b.OneOfMany || slices.ContainsFunc(b.out.Input.Kinds, has)
 }

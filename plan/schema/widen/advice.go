@@ -15,14 +15,6 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// Advice returns what helps if a value does not fit the type of its column in the dataset; "" if nothing does.
-func Advice(job *compiled.Job) string {
-	if job.Widen || job.ShuffleRows != "" || job.Format != model.FormatParquet {
-		return ""
-	}
-	return "use --widen to rewrite the old files"
-}
-
 // MayFill reports whether rows with some columns may change the type of a column in the output of a job that adds
 // files: of one that has no value there, or one with categories.
 func MayFill(ctx context.Context, fsys vfs.FS, job compiled.Job, rows *arrow.Schema) (bool, error) {

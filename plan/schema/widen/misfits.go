@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
 
 // findMisfits reads the columns of the input whose values may not fit the types of the dataset, and returns an error
@@ -52,7 +53,7 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 		if err != nil {
 			return err
 		}
-		m.Dataset = unify.Dataset{Dir: w.Job.Out, Widen: Advice(w.Job), PartitionBy: w.Job.PartitionBy}
+		m.Dataset = unify.Dataset{Dir: w.Job.Out, Widen: schemas.WidenAdvice(w.Job), PartitionBy: w.Job.PartitionBy}
 		if w.Dataset.IsLent() {
 			m.Dataset.Dir, m.Dataset.Widen = w.Dataset.Dir, ""
 		}
@@ -117,7 +118,7 @@ func (w *widening) checkFile(ctx context.Context, file int, fitted *schema.Schem
 // checkRecords does the same for a file of another format.
 func (w *widening) checkRecords(ctx context.Context, file int, m *unify.Mapping, leaves []int,
 	record func(leaf int, err error) error) error {
-	records := sample.Records{FS: w.fs, Job: w.Job, Input: w.own.Input, Dataset: w.Dataset}
+	records := sample.Records{FS: w.fs, Job: w.Job, Input: w.own.Input}
 	for rg := range w.own.Input.Files[file].RowGroups {
 		ref := sample.RowGroup{File: file, Index: rg}
 		err := records.EachBatch(ctx, ref, m, func(b *recordfile.Batch) (more bool, err error) {

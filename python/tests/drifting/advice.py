@@ -30,7 +30,10 @@ def ways_on(message: str, renames: dict[str, str]) -> Iterator[list[str]]:
     """
     missed = missed_names(message, renames)
     for term in TERM.findall(message):
-        yield ["--select", term]
+        now = {old: new for new, old in missed.items()}
+        new, old = term.split(" as ")
+        if new != "NEW" or old in now:
+            yield ["--select", f"{now[old]} as {old}" if new == "NEW" else term]
     for match in ADVICE.finditer(message):
         words = [word for word in shlex.split(match[match.lastindex or 0]) if word != "and"]
         if words[0] == "sluice":
