@@ -81,7 +81,7 @@ func (l places) eachDir(files []layout.OldFile, do func(dir string, files []layo
 
 // prepare creates the new directory of a part, with the files that are kept.
 func (l places) prepare(a commit.StepArgs, full string, old []layout.OldFile) error {
-	if err := l.tryRename(l.out, full); err != nil {
+	if err := l.tryMove(full); err != nil {
 		return err
 	}
 	if err := l.fs.MkdirAll(l.side); err != nil {

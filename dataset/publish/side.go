@@ -3,8 +3,10 @@ package publish
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -136,7 +138,7 @@ func (l places) tryExchange() error {
 	full := filepath.Join(l.side, "b.tmp")
 	err := l.tryOwn(full)
 	if err == nil {
-		err = l.tryRename(l.out, full)
+		err = l.tryMove(full)
 	}
 	return errors.Join(err, l.fs.RemoveAll(full))
 }
@@ -155,6 +157,18 @@ func (l places) tryOwn(full string) (err error) {
 		}
 	}
 	return l.tryRename(other, full)
+}
+
+// tryMove is tryRename for the output. The working directory must stay, too: the shell that has started the job would
+// be left in a removed directory.
+func (l places) tryMove(full string) error {
+	if current, err := os.Getwd(); err == nil {
+		current, err = filepath.EvalSymlinks(current)
+		if err == nil && strings.HasPrefix(current+"/", l.out+"/") {
+			return errors.ErrUnsupported
+		}
+	}
+	return l.tryRename(l.out, full)
 }
 
 // tryRename tests whether a directory can be renamed, with a rename that must fail: a directory does not replace one
