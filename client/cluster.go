@@ -372,8 +372,9 @@ func (c *Cluster) Wait(ctx context.Context, id JobID, each func(JobStatus)) (st 
 		return err
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoJob) {
-		err = fmt.Errorf("%w\njob %s may still run and succeed, so do not submit it again: "+
-			"`sluice wait %s --coordinator %s` waits for it", err, id, id, quote.Word(c.addr))
+		wait := model.Command(fmt.Sprintf("sluice wait %s --coordinator %s", id, quote.Word(c.addr)))
+		err = model.Errorf("%w\njob %s may still run and succeed, so do not submit it again: `%s` waits for it", err, id,
+			wait)
 	}
 	return st, err
 }

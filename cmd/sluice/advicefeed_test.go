@@ -16,6 +16,9 @@ var _ = addAdvice(
 		s.wantData("mart", "id BIGINT, day VARCHAR", "1|a", "2|b")
 
 		s.check(os.RemoveAll("mart/day=a"))
+		if _, f := outcomeOf(s.try(job + " -o json")); f.Command != "sluice "+job+" -o json --refill" {
+			s.Errorf("the failure has the command %q", f.Command)
+		}
 		s.says = "run `sluice"
 		s.told(job).follow()
 		s.wantData("mart", "id BIGINT, day VARCHAR", "1|a", "2|b")

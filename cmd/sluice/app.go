@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -38,6 +39,7 @@ type app struct {
 
 	metrics      *monitor.File  // of --metrics-file; nil before the first job
 	args         []string       // of the command line
+	refill       string         // the result of refillCommand
 	history      report.History // to which the jobs of the command are added
 	reportedRuns int64          // jobs of a schedule on a cluster that were added
 
@@ -104,8 +106,8 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	if text := adviceFor(c, err); text != "" {
 		a.stderr.Error(text)
 	}
-	if text := a.refillCommand(c, err); text != "" {
-		a.stderr.Error(text)
+	if f, _ := errors.AsType[*model.Failure](err); a.needsRefill(f) {
+		a.stderr.Error("run `" + a.refill + "`")
 	}
 	a.reportUnstarted(ctx, c, began, err)
 	return a.exitCode(err)
@@ -252,6 +254,7 @@ func (a *app) unparsedLogFormat() string {
 
 // settle runs before every command: it sets flags from the environment, and checks those that all commands have.
 func (a *app) settle(c *cobra.Command) error {
+	a.refill = refillCommand(c, a.args)
 	if err := a.fromEnvironment(c.Flags()); err != nil {
 		return err
 	}

@@ -317,6 +317,7 @@ func (a *app) present(st model.JobStatus, err error, receiptPath string, files .
 		return err
 	}
 	r := a.ofRepetition(receiptOf(st))
+	r.Failure = a.withRefill(r.Failure)
 	if !st.Spec.ChangesRows() {
 		a.warnUncompacted(r)
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -35,20 +34,32 @@ func (a *app) startToWait(ctx context.Context, c *client.Cluster, spec model.Job
 	return id, err
 }
 
-// refillCommand returns a line with the command that loads the empty partitions for which an error refuses an append;
-// "" for other errors. The job does not have that command: it is planned without the flags of the cluster, and without
-// the origin of rows that arrive.
-func (a *app) refillCommand(c *cobra.Command, err error) string {
-	typed := c.Flags().Lookup("refill") != nil && !c.Flags().Changed("confirm-fd")
-	var f *model.Failure
-	if !typed || !errors.As(err, &f) || !f.HasCode(model.CodeNeedsRefill) {
+// refillCommand returns the command line with --refill; "" if the user has not typed a job that can have it. The job
+// does not have that command: it is planned without the flags of the cluster, and without the origin of rows that
+// arrive.
+func refillCommand(c *cobra.Command, args []string) string {
+	if c.Flags().Lookup("refill") == nil || c.Flags().Changed("confirm-fd") {
 		return ""
 	}
-	end := slices.Index(a.args, "--")
+	end := slices.Index(args, "--")
 	if end < 0 {
-		end = len(a.args)
+		end = len(args)
 	}
-	return "run `" + shell.Join(slices.Concat([]string{"sluice"}, a.args[:end], []string{"--refill"}, a.args[end:])...) + "`"
+	return shell.Join(slices.Concat([]string{"sluice"}, args[:end], []string{"--refill"}, args[end:])...)
+}
+
+// needsRefill reports whether a failure, which may be nil, refuses an append for empty partitions that a.refill loads.
+func (a *app) needsRefill(f *model.Failure) bool {
+	return a.refill != "" && f != nil && f.HasCode(model.CodeNeedsRefill)
+}
+
+// withRefill returns a failure with that command if it needs it.
+func (a *app) withRefill(f *model.Failure) *model.Failure {
+	if a.needsRefill(f) {
+		f = new(*f)
+		f.Command = secretsIn(a.args).Replace(a.refill)
+	}
+	return f
 }
 
 // sameJob describes the job that a submission has repeated.

@@ -147,7 +147,7 @@ func (a *app) failureOf(c *cobra.Command, err error) error {
 	case exitUsage:
 		reason = model.ReasonUser
 	}
-	f := model.AsFailure(err, reason)
+	f := a.withRefill(model.AsFailure(err, reason))
 	return &model.Failure{Reason: f.Reason, Message: asTyped(c.Flags(), f.Message), Busy: f.Busy, Code: f.Code,
 		Command: f.Command, Values: f.Values}
 }

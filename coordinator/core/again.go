@@ -113,8 +113,9 @@ func (e *Submit) joins(j *job) bool {
 // keyInUse refuses a submission whose key belongs to another job that runs.
 func (e *Submit) keyInUse(other model.JobID) *model.Failure {
 	return model.Failf(model.ReasonConflict,
-		"job %s still writes to %s with the same name and key %q, but with another input or other options: wait for it with `sluice wait %s`, and submit this job again",
-		other, e.Spec.Out, e.Spec.Key, other)
+		"job %s still writes to %s with the same name and key %q, but with another input or other options: "+
+			"wait for it with `%s`, and submit this job again",
+		other, e.Spec.Out, e.Spec.Key, model.Command("sluice wait "+string(other)))
 }
 
 // sameJob reports whether two jobs with the same output ask for the same result.

@@ -154,8 +154,9 @@ func (c *Core) repeatedSchedule(e Submit) (*schedule, *model.Failure) {
 				return s, nil
 			}
 			return nil, model.Failf(model.ReasonConflict,
-				"schedule %s reads this input into %s already, with other options: end it with `sluice cancel %s`, and submit this one again",
-				s.ID, s.Spec.Out, s.ID)
+				"schedule %s reads this input into %s already, with other options: "+
+					"end it with `%s`, and submit this one again",
+				s.ID, s.Spec.Out, model.Command("sluice cancel "+string(s.ID)))
 		case !e.Spec.Repeats(&s.Spec):
 		case continues && e.Request != "" && !sameJob(e.Spec, s.Spec):
 			return nil, e.keyInUse(s.ID)
