@@ -904,8 +904,8 @@ const (
 	DefaultFileName FileName = model.DefaultFileName
 )
 
-// KeptName is the pattern that a plan chooses if each input file becomes one file with the same name. Until the old file
-// is gone, the new one has a dot and the UUID before its ending. Users cannot give this pattern. It is durable.
+// KeptName is the pattern of a task whose input file becomes one file with the same name. Until the old file is gone,
+// the new one has a dot and the UUID before its ending. Users cannot give this pattern.
 const (
 	KeptName FileName = model.KeptName
 )

@@ -13,9 +13,13 @@ const (
 	InputPart = "{input}"
 )
 
-// KeptName is the pattern that a plan chooses if each input file becomes one file with the same name. Until the old file
-// is gone, the new one has a dot and the UUID before its ending. Users cannot give this pattern. It is durable.
+// KeptName is the pattern of a task whose input file becomes one file with the same name. Until the old file is gone,
+// the new one has a dot and the UUID before its ending. Users cannot give this pattern.
 const KeptName FileName = "{name}.{uuid}"
+
+// NamedFileBytes is the target size of files that are named after a value or an input alone, so that a second one would
+// have no name. It can be multiplied by a number of partitions.
+const NamedFileBytes = 1 << 40
 
 // NamesAfterInput reports whether each task reads one file, after which it names its own.
 func (p FileName) NamesAfterInput() bool { return p.HasInput() || p == KeptName }

@@ -45,6 +45,9 @@ type SplitChunk struct {
 	// Rewritten states that the file is a Parquet file of the output, whose rows are written again. Options that leave out
 	// input do not apply to it.
 	Rewritten bool `json:"rewritten,omitempty"`
+	// KeepsName states that the chunk is a whole file of the output, and alone in its split. It becomes one file with
+	// the same name, whatever the job says about the names and sizes of its files; see KeptName.
+	KeepsName bool `json:"keeps_name,omitempty"`
 	// Numbers has the number, among all rows of the job, of the first row in each of RowGroups or Ranges. It is set if
 	// the partitioner is shuffled. Rows that the job leaves out have no number.
 	Numbers []int64 `json:"numbers,omitempty"`
@@ -110,6 +113,8 @@ type JobConf struct {
 	Widen string `json:"widen,omitempty"`
 	// Lent states that TypesOf is a neighbour of the output, so that Widen is the whole advice.
 	Lent bool `json:"lent,omitempty"`
+	// WidenCommand is the command in that advice; empty if it has none.
+	WidenCommand string `json:"widen_command,omitempty"`
 	// NewColumns are the columns of text input whose types TypesOf does not determine, so that a later value can need
 	// another type.
 	NewColumns []string `json:"new_columns,omitempty"`

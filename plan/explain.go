@@ -263,7 +263,7 @@ func explainRecords(e *layout.Explanation, s *survey.Survey) {
 // estimates, so the job is not refused.
 func warnOfEqualNames(job *compiled.Job, e *layout.Explanation) model.Notes {
 	pattern := string(job.FileName)
-	if pattern == "" || job.FileName == model.KeptName || strings.Contains(pattern, "{file}") {
+	if pattern == "" || strings.Contains(pattern, "{file}") {
 		return nil
 	}
 	files, names := e.FilesOut.Value, max(e.Partitions.Value, 1)

@@ -155,6 +155,10 @@ const maxPlans = 5
 // errOutdated reports that the output has changed since the plan has examined it.
 var errOutdated = errors.New("the output has changed")
 
+// errKeepsNames reports that a job with queries writes a stored file again under its name. That takes tasks without a
+// shuffle, which can only be planned for a staged result.
+var errKeepsNames = errors.New("the job keeps the names of files")
+
 // Prepare plans a normalized job. If another job has the output, the error is a conflict with Busy set. After an error
 // nothing of the job is left.
 func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err error) {
@@ -171,7 +175,11 @@ func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err e
 		r.Execution = model.ExecutionFused
 	}
 	for range maxPlans {
-		if p, err = r.prepare(ctx, job); errors.Is(err, errNeedsStages) {
+		if p, err = r.prepare(ctx, job); errors.Is(err, errKeepsNames) {
+			job.NoShuffle = true
+			p, err = r.prepare(ctx, job)
+		}
+		if errors.Is(err, errNeedsStages) {
 			r.Execution = model.ExecutionStaged // the survey depends on it, too
 			p, err = r.prepare(ctx, job)
 		}
@@ -270,6 +278,9 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history, s
 	}
 	if p.queries != nil && job.StagesResult() && p.Nothing == "" {
 		return r.draftStaging(ctx, p, before, seen)
+	}
+	if p.queries != nil && layout.AnyKeepsName(p.Files()) {
+		return nil, errKeepsNames
 	}
 	if p.Changes, err = rowchange.Search(ctx, fsys, p.Survey, r.Search); err != nil {
 		return nil, err

@@ -272,7 +272,12 @@ func (p *Plan) keptColumns(files []storedFile) []string {
 // onlyStored reports that it writes no rows from elsewhere.
 func (p *Plan) replaced(o *storedOutput) (read, dropped []storedFile, onlyStored bool) {
 	r := &p.Tasks.Replacement
-	mixed := p.mixedObjects(o)
+	mixed, isApart := p.mixedObjects(o), map[storage.URL]bool{}
+	for _, f := range p.Files() {
+		if u, _ := storage.FromPath(f.Path); f.KeepsName {
+			isApart[u] = true
+		}
+	}
 	removed := map[storage.URL]layout.OldFile{}
 	for _, f := range r.Files {
 		u := o.below(f.Path)
@@ -286,6 +291,9 @@ func (p *Plan) replaced(o *storedOutput) (read, dropped []storedFile, onlyStored
 		old, goes := removed[f.url]
 		f.Role = protection.Goes
 		switch {
+		case isApart[f.url] && old.Lost == 0: // its task finds its protection
+			numMixed++
+			read = append(read, f)
 		case mixed[f.url]:
 			f.Role, numMixed = protection.Mixed, numMixed+1
 			read = append(read, f)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/compact"
@@ -20,10 +19,7 @@ import (
 // tasks divides the work of a draft.
 func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) {
 	s, uuid := p.WithNotes(p.Changes.Notes...), p.origin().Mark(r.UUID)
-	if slices.ContainsFunc(s.Files(), func(f layout.File) bool { return f.LeavesGaps }) {
-		uuid = names.MarkGaps(uuid)
-	}
-	uuid = compact.MarkClustered(&s.Job, uuid)
+	uuid = compact.MarkClustered(&s.Job, s.Compacted.Gaps.In(uuid))
 	switch {
 	case s.Nothing != "" || p.Changes.Nothing != "":
 		j = r.withoutRows(s, p.Changes)

@@ -62,7 +62,8 @@ func (site *hazardSite) try(t *testing.T, h hazard, w way, want byte) byte {
 		if after := c.rows(); !maps.Equal(after, c.before) {
 			t.Errorf("the refused job has changed the rows from %v to %v", c.before, after)
 		}
-	} else if c.wantRowsOfJob(); outcome != losesNames {
+	} else {
+		c.wantRowsOfJob()
 		c.wantKept()
 	}
 	if outcome == refused || outcome == waits {
@@ -152,8 +153,6 @@ func outcomeOf(r result) (byte, model.Failure) {
 		return waits, *receipt.Failure
 	case r.code != exitDone:
 		return refused, *receipt.Failure
-	case strings.Contains(r.stdout, "so their names are lost"):
-		return losesNames, model.Failure{}
 	case warning != "":
 		return warns, model.Failure{Message: warning}
 	}

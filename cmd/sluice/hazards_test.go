@@ -73,11 +73,10 @@ type hazard struct {
 
 // The outcomes.
 const (
-	passes     = '.' // without a warning
-	warns      = '!'
-	losesNames = '~' // with a note that says so
-	waits      = '5' // with the exit code 5, because files stay as they are
-	refused    = 'R' // and each command or option in the message works, and loses no row
+	passes  = '.' // without a warning
+	warns   = '!'
+	waits   = '5' // with the exit code 5, because files stay as they are
+	refused = 'R' // and each command or option in the message works, and loses no row
 )
 
 // notTried are the reasons for cells without a job.
@@ -95,12 +94,18 @@ var notTried = map[byte]string{
 	'v': "only an overwrite with new rows names its files by values",
 	'd': "files on a disk have no keys and no tags",
 	'm': "objects have no modes",
+	't': "the job meets the two hazards one after the other, and each has its own row",
 }
 
 func itsStem(f storedAs) string       { return strings.Split(path.Base(f.path), ".")[0] }
 func firstWord(f storedAs) string     { return strings.Split(itsStem(f), "-")[0] }
 func itsDirectory(f storedAs) string  { return path.Dir(f.path) }
 func itsProtection(f storedAs) string { return f.protection }
+
+func stemAndProtection(f storedAs) string { return itsStem(f) + "@" + f.protection }
+
+// itsProtectionOrNone also finds a row that becomes private.
+func itsProtectionOrNone(f storedAs) string { return "@" + f.protection }
 
 func backfillName(f storedAs) string {
 	if itsStem(f) == "backfill" {
@@ -114,6 +119,7 @@ const (
 	anyTable       = "..R........acc"
 	namesAreData   = "5.R...RR......"
 	objectsAreData = "5.R!!!RR......" // an object that is written again cannot keep its whole name
+	oddFileStays   = ".......R......" // the rows of a query come from no file
 	byValue        = "--file-name {value}.parquet"
 	fraction       = "id,v,n,p\n1,new1,0.5,1\n3,new3,2,1\n"
 )
@@ -125,6 +131,7 @@ var hazards = []hazard{
 	{name: "parts", files: "part-0 part-1", disk: ".", table: anyTable},
 	{name: "made names", files: "cpu-2026-08-26-1787702400 cpu-2026-08-27-1787788800", disk: ".", table: "n"},
 	{name: "counted names", files: "batch_1 batch_2 batch_3", disk: ".", table: "n"},
+	{name: "offsets", files: "chunk_0 chunk_50000 chunk_100000", disk: ".", table: "n"},
 	{name: "shards", files: "train-00000-of-00002 train-00001-of-00002", disk: ".", table: "n"},
 	{name: "copies of Hive", files: "./p=1/000000_0 ./p=1/000000_0_copy_1", disk: ".", table: "n"},
 	{name: "batches", files: "batch1/p=1/part-0 batch2/p=1/part-0", disk: ".", table: "n"},
@@ -148,8 +155,10 @@ var hazards = []hazard{
 		disk: namesAreData, bucket: objectsAreData, table: "n"},
 	{name: "words before an id", files: "eu-" + someUUID + " us-" + someUUID, stays: firstWord, twin: "made names",
 		disk: namesAreData, bucket: objectsAreData, table: "n"},
-	{name: "an odd file", files: "backfill part-0 part-1", stays: backfillName, twin: "parts", disk: "..~...RR......",
-		bucket: "..~!!!RR......", table: "n"},
+	{name: "an odd file", files: "backfill part-0 part-1", stays: backfillName, twin: "parts", disk: oddFileStays,
+		bucket: "..!!!!!R......", table: "n"},
+	{name: "offsets with a gap", files: "chunk_0 chunk_50000 chunk_70000", stays: itsStem, twin: "offsets",
+		disk: namesAreData, bucket: objectsAreData, table: "n"},
 	{name: "subsets", files: "train-00000-of-00002 test-00000-of-00001 train-00001-of-00002", stays: firstWord,
 		twin: "shards", disk: "..R...RR......", bucket: "..R!!!RR......", table: "n"},
 	{name: "buckets of Hive", files: "./p=1/000000_0 ./p=1/000001_0", twin: "copies of Hive",
@@ -194,6 +203,16 @@ var hazards = []hazard{
 		table: anyTable},
 	{name: "one private file", files: "part-0@600 part-1", stays: itsProtection, twin: "parts", disk: ".", bucket: "m",
 		table: anyTable},
+	{name: "one private word", files: "ACME@600 BOLT", stays: stemAndProtection, twin: "parts", disk: namesAreData,
+		bucket: "m", table: "n"},
+	{name: "a private odd file", files: "backfill@600 part-0 part-1", stays: itsProtectionOrNone, twin: "parts",
+		disk: oddFileStays, bucket: "m", table: "n"},
+	{name: "words with two keys", files: "ACME@key=a BOLT@key=b", stays: stemAndProtection, twin: "parts", disk: "d",
+		bucket: "5.t!!!tt......", table: "n"},
+	{name: "words with two tags", files: "ACME@tag=a BOLT@tag=b", stays: stemAndProtection, twin: "parts", disk: "d",
+		bucket: "5.t!!!tt......", table: "n"},
+	{name: "an odd file with a tag", files: "backfill@tag=a part-0 part-1", stays: itsProtectionOrNone, twin: "parts",
+		disk: "d", bucket: "..!!!!!t......", table: "n"},
 	{name: "a key", files: "part-0@key=a part-1@key=a", stays: itsProtection, twin: "parts", disk: "d", bucket: ".",
 		table: anyTable},
 	{name: "two keys", files: "part-0@key=a part-1@key=b", stays: itsProtection, twin: "parts", disk: "d",
@@ -232,7 +251,7 @@ func TestEachCellOfTheHazardsHasAJobOrAReason(t *testing.T) {
 				continue
 			}
 			for i, w := range ways {
-				switch isTried := strings.ContainsRune(string([]rune{passes, warns, losesNames, waits, refused}),
+				switch isTried := strings.ContainsRune(string([]rune{passes, warns, waits, refused}),
 					rune(cells[i])); {
 				case !isTried && notTried[cells[i]] == "":
 					t.Errorf("%s, %s, %s: the cell %q is neither an outcome nor a reason", h.name, place, w.name, cells[i])

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -104,4 +105,63 @@ func TestARefusalOfNamesIsStatedOnce(t *testing.T) {
 	if said := r.stdout + r.stderr; strings.Count(said, "--drop-file-names") != 1 || strings.Contains(r.stdout, "name") {
 		t.Errorf("got\n%s", said)
 	}
+}
+
+func TestOneOddFileStaysApartFromASortAndANewType(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("half.csv", "id,k\n0.5,1\n1.5,2\n")
+	for i, job := range []string{
+		"repartition half.csv", "repartition half.csv --execution staged --verify content --sort-within id",
+		"query 'from t' --input t=half.csv --partition-by k",
+	} {
+		dir := fmt.Sprint("d", i)
+		s.asParquet(dir+"/k=1/backfill.parquet", "id\n3\n8\n")
+		s.asParquet(dir+"/k=1/part-0.parquet", "id\n1\n5\n")
+		s.asParquet(dir+"/k=1/part-1.parquet", "id\n9\n2\n")
+		s.quietly("repartition " + dir + " --mode overwrite --sort-within 'id desc' --out " + dir)
+		s.wantRows("select id from '"+dir+"/k=1/backfill.parquet' limit 1", "8")
+		s.wantRows("select string_agg(id, ' ') from '"+s.onlyFile(dir+"/k=1/part-*")+"'", "9 5 2 1")
+
+		s.quietly(job + " --mode append --widen --out " + dir)
+		s.wantRows("select id from '"+dir+"/k=1/backfill.parquet' order by id", "3.0", "8.0")
+		s.wantRows("select count(*), sum(id) from '"+dir+"/*/part-*.parquet'", "6|19.0")
+	}
+}
+
+func TestACounterAcrossPartitionsIsNoData(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", "")
+	s.namedFiles("d/p=0", "f-0 f-2")
+	s.namedFiles("d/p=1", "f-1")
+	s.quietly("compact d --where 'p = 0'")
+	s.wantIDs(s.onlyFile("d/p=0/part-*"), "0", "1")
+	s.namedFiles("d/p=1", "f-3") // the first job has merged the numbers between its two files
+	s.quietly("compact d")
+	s.wantIDs(s.onlyFile("d/p=1/*.parquet"), "0", "0")
+
+	s.namedFiles("d/p=0", "store17 store42")
+	s.refused("compact d", exitFilesWait, "store17.parquet")
+
+	s.namedFiles("e/p=0", "f-0 f-2")
+	s.namedFiles("e/p=1", "f-1")
+	s.quietly("repartition e --out e --mode overwrite --partition-by p -n 1")
+	s.wantIDs(s.onlyFile("e/p=0/part-*"), "0", "1")
+}
+
+func TestAJobLeavesTheWorkingDirectoryInPlace(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", "")
+	s.write("a.csv", "id\n1\n")
+	s.namedFiles("d/k=1", "part-0 part-1")
+	s.Chdir("d/k=1")
+	for _, job := range []string{
+		"compact ..", "repartition .. --out .. --mode overwrite", "repartition ../../a.csv --out . --mode overwrite",
+		"repartition ../../a.csv --out . --mode overwrite --file-name {input}.parquet",
+		"repartition ../../a.csv --out . --mode overwrite --file-name {input}.parquet --compression gzip",
+	} {
+		s.must(job)
+		s.onlyFile("part-*")
+	}
+	s.wantIDs("a.parquet", "1")
 }

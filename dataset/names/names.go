@@ -1,6 +1,6 @@
 // Package names reads the names of files and directories. It does no I/O, and answers three questions:
 //
-//	Is a name made by a program, or is it data?   Data, DirectoriesAreData, IsTime
+//	Is a name made by a program, or is it data?   Dataset, DirectoriesAreData, IsTime
 //	Of which series is it?                        DifferOnlyInDigits, DifferOnlyInTime, Subject, Subset
 //	Which of two names is later?                  Order, SortKey, CountsUp
 //
@@ -33,18 +33,31 @@ func IsOwn(name string) bool { return ownName().MatchString(name) }
 // A name is data unless a program has made all that tells it from the others: random ids, moments, the counters of
 // writers, and numbers that count. A single file is judged as if it had neighbours with default names.
 func Data(dir string, files []string) []string {
-	if !slices.ContainsFunc(files, func(name string) bool { return !sparkName().MatchString(name) }) {
-		return nil // most files of large datasets, which are spared the other patterns
+	return dataWith(dir, files, func(*series) bool { return false })
+}
+
+// dataWith is Data for a directory with some series that count together with those of other directories.
+func dataWith(dir string, files []string, continues func(*series) bool) []string {
+	all := seriesIn(dir, files)
+	if len(all) == 0 && !slices.ContainsFunc(files, subsetName().MatchString) {
+		return nil
 	}
-	// Sluice's names say nothing about the others, whose earlier ones it may have merged.
-	others := lists.Filter(files, func(name string) bool { return !IsOwn(name) && !ExplainsGaps(name) })
-	all, hasGaps := seriesOf(parse(dir, others)), slices.ContainsFunc(files, ExplainsGaps)
+	hasGaps := slices.ContainsFunc(files, ExplainsGaps)
 	for _, s := range all {
-		s.mayHaveGaps = hasGaps
+		s.mayHaveGaps = hasGaps || (s.lacksNumbers() && continues(s))
 	}
 	isData := dataAmong(all)
 	hasSubsets := slices.ContainsFunc(files, func(name string) bool { return Subset(name) != Subset(files[0]) })
 	return lists.Filter(files, func(name string) bool { return isData[name] || (hasSubsets && Subset(name) != "") })
+}
+
+// seriesIn returns the series of a directory whose names can be data.
+func seriesIn(dir string, files []string) []*series {
+	if !slices.ContainsFunc(files, func(name string) bool { return !sparkName().MatchString(name) }) {
+		return nil // most files of large datasets, which are spared the other patterns
+	}
+	// Sluice's names say nothing about the others, whose earlier ones it may have merged.
+	return seriesOf(parse(dir, lists.Filter(files, func(name string) bool { return !IsOwn(name) && !ExplainsGaps(name) })))
 }
 
 // dataAmong returns the files of the series whose names are data. The words of a series are data if they tell it from

@@ -82,6 +82,10 @@ func TestNamesThatAreData(t *testing.T) {
 		"!store17-U !store42-U", "!600519-U !000858-U", "!data_600519 !data_000858", "!sales-br !sales",
 		"!US0378331005 !US1912161007", "!DE0007164600 !DE0007236101", "!DE000A1ED1A5 !DE000A2E4B43", "!ab1234 !cd5678",
 		"!5YJ3E1EA7KF317000 !5YJ3E1EB4KF410001", "!facade !decade", "!eu+0+0000000000 !us+0+0000000000",
+		"chunk_0 chunk_50000 chunk_100000", "chunk_0 chunk_50000", "x_1 x_501 x_1001", "batch_0 batch_5 batch_10",
+		"chunk_300 chunk_400 chunk_500", "data_0 data_50000 data_100000", "!chunk_0 !chunk_50000 !chunk_70000",
+		"!room_100 !room_200 !room_300", "!depth_0 !depth_10 !depth_20", "!store0 !store42", "!batch_1 !batch_7",
+		"!batch_1800 !batch_1900 !batch_2000", "!600000 !601000",
 		// Odd files, and several series.
 		"!backfill batch_1 batch_2", "!backfill_2025 part-0 part-1", "!LOAD00000001 20260302-170720123 20260303-001031123",
 		"!fix_v2 batch_1 batch_2", "!1850 !1851 !1852", "!2099 !2100", "!salesReportNorthEast !salesReportSouthWest",
@@ -121,11 +125,45 @@ func TestNamesBeyondAThousandFilesAreNoData(t *testing.T) {
 }
 
 func TestACompactionExplainsTheGapsThatItLeaves(t *testing.T) {
-	for id, want := range map[string]string{uuid.Max.String(): "[b1 b5 ACME]", MarkGaps(uuid.Max.String()): "[ACME]"} {
+	for id, want := range map[string]string{uuid.Max.String(): "[b1 b5 ACME]",
+		GapsInDirectory.In(uuid.Max.String()): "[ACME]"} {
 		merged := model.DefaultFileName.Of(0, 0, id) + ".parquet"
 		if data := Data("mart", []string{"b1", "b5", "ACME", merged}); fmt.Sprint(data) != want {
 			t.Errorf("next to %s: got %q, want %s", merged, data, want)
 		}
+	}
+}
+
+func TestACounterCanRunAcrossDirectories(t *testing.T) {
+	dataAmong := func(files []string) (data []string) {
+		for _, own := range NewDataset("mart", func() []string { return files }).DataAmong(files, 1) {
+			data = append(data, own...)
+		}
+		return slices.Sorted(slices.Values(data))
+	}
+	for files, want := range map[string]string{
+		"a/f-0 a/f-2 b/f-1":                     "[]",
+		"a/f-0 a/f-2 b/f-0 b/f-1 b/f-3 c/f-2":   "[]",
+		"a/c_0 a/c_100000 b/c_50000":            "[]",
+		"a/r-0-9 a/r-20-29 b/r-0-9 b/r-10-19":   "[]",
+		"a/f-0 a/f-2 a/ACME b/f-1":              "[a/ACME]",
+		"a/f-0 a/f-2 b/g-1":                     "[a/f-0 a/f-2 b/g-1]",
+		"a/store17 a/store42 b/store18":         "[a/store17 a/store42 b/store18]",
+		"a/b_1 a/b_2 a/b_7 b/b_1 b/b_2 b/b_7":   "[a/b_1 a/b_2 a/b_7 b/b_1 b/b_2 b/b_7]",
+		"a/1850 a/1852 b/1851 a/2023 b/2024":    "[a/1850 a/1852 a/2023 b/1851 b/2024]",
+		"a/eu-0 a/eu-2 a/us-1 b/eu-1 b/us-0":    "[a/eu-0 a/eu-2 a/us-1 b/eu-1 b/us-0]",
+		"a/fix_2 a/part-0 b/fix_2 b/part-0 c/x": "[a/fix_2 b/fix_2 c/x]",
+	} {
+		if got := dataAmong(strings.Fields(files)); fmt.Sprint(got) != want {
+			t.Errorf("%s: got %q, want %s", files, got, want)
+		}
+	}
+
+	files := strings.Fields("a/f-0 a/f-2 b/f-1")
+	mark := NewDataset("mart", func() []string { return files }).MarkAfter(files[:2])
+	merged := "a/" + model.DefaultFileName.Of(0, 0, mark.In(uuid.Max.String())) + ".parquet"
+	if got := dataAmong([]string{merged, "b/f-1", "b/f-3", "a/s17", "a/s42"}); fmt.Sprint(got) != "[a/s17 a/s42]" {
+		t.Errorf("after a compaction: got %q, want only the other series", got)
 	}
 }
 

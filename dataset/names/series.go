@@ -15,7 +15,7 @@ import (
 type series struct {
 	files []parts
 	words string
-	// mayHaveGaps states that a compaction has merged other files of the series.
+	// mayHaveGaps states that other files of the series are in other directories, or that a compaction has merged them.
 	mayHaveGaps bool
 }
 
@@ -112,16 +112,24 @@ func (s *series) isMade() bool {
 		counts := isFirst || (s.mayHaveGaps && len(p.numbers) > 0)
 		return p.dates == "" && (counts || (p.has(ofCounter) && (s.hasDefaultWords() || Subset(p.name) != "")))
 	}
+	return s.counts() && !s.needDates()
+}
+
+// lacksNumbers reports whether further files could show that the numbers of the series count.
+func (s *series) lacksNumbers() bool { return len(s.files[0].numbers) > 0 && !s.isMade() }
+
+// counts reports whether all numbers that differ within the series are counters or ranges.
+func (s *series) counts() bool {
 	for at := 0; at < len(s.files[0].numbers); at++ {
 		switch {
 		case !s.differAt(at):
 		case at+1 < len(s.files[0].numbers) && areRanges(s.numbersAt(at), s.numbersAt(at+1)):
 			at++
-		case !s.mayHaveGaps && !count(s.numbersAt(at)), !s.isUnique() && areYears(s.numbersAt(at)):
+		case !s.mayHaveGaps && !s.count(s.numbersAt(at)), !s.isUnique() && areYears(s.numbersAt(at)):
 			return false
 		}
 	}
-	return !s.needDates()
+	return true
 }
 
 // needDates reports whether nothing but their dates tells some of the files apart.
@@ -148,8 +156,8 @@ func (s *series) numbersAt(at int) []int64 {
 // longSeries is the number of files from which a few may be missing, such as those of batches without rows.
 const longSeries = 8
 
-// count reports whether some numbers count without a gap, or with few gaps in a long series.
-func count(numbers []int64) bool {
+// count reports whether some numbers count without a gap, with few gaps in a long series, or as offsets.
+func (s *series) count(numbers []int64) bool {
 	numbers = slices.Compact(slices.Sorted(slices.Values(numbers)))
 	n := int64(len(numbers))
 	missing, gaps := numbers[n-1]-numbers[0]+1-n, int64(0)
@@ -157,7 +165,26 @@ func count(numbers []int64) bool {
 		gaps += min(numbers[i]-numbers[i-1]-1, 1)
 	}
 	areFew := missing <= n/5 || (gaps <= n/10 && missing <= n)
-	return n > 1 && (missing == 0 || (n >= longSeries && areFew))
+	return n > 1 && (missing == 0 || (n >= longSeries && areFew) || s.areOffsets(numbers))
+}
+
+// areOffsets reports whether some ascending numbers are the first rows of equal chunks, as in chunk_0 and chunk_50000.
+// Values such as 10, 20 and 30 have equal steps, too. So offsets need two of three further signs: they begin with the
+// first row, their step is large, or their word names a chunk.
+func (s *series) areOffsets(numbers []int64) bool {
+	first, step := numbers[0], numbers[1]-numbers[0]
+	for i := 2; i < len(numbers); i++ {
+		if numbers[i]-numbers[i-1] != step {
+			return false
+		}
+	}
+	word := s.words[strings.LastIndexByte(s.words, ' ')+1:]
+	namesChunk := word == "data" || deliveries().MatchString(word)
+	if len(numbers) == 2 { // any two numbers have equal steps
+		return step%1000 == 0 && (first == 0 || (first == step && namesChunk))
+	}
+	begins, isLarge := first <= 1, step >= 100
+	return (begins && isLarge) || (namesChunk && (begins || isLarge))
 }
 
 // areYears finds the years of historical and projected series, which are too far away for a date.

@@ -54,7 +54,14 @@ func (l places) giveAccess(ctx context.Context, a commit.StepArgs) (giveFunc, er
 			namesakes[f.Path] = filepath.Join(l.out, f.Path)
 		}
 	}
-	heirs, err := protection.NewHeirs(ctx, l.fs, r, &a.Conf.Spec, ReplacedFiles(l.out, r),
+	mixed := *r
+	if r.KeepsNames { // a file that is kept apart limits no other one, unless that replaces some of its rows
+		isApart := lists.Set(lists.Of(added, originals.of))
+		mixed.Files = lists.Filter(r.Files, func(f layout.OldFile) bool {
+			return f.Lost > 0 || !isApart[filepath.Join(l.out, f.Path)]
+		})
+	}
+	heirs, err := protection.NewHeirs(ctx, l.fs, r, &a.Conf.Spec, ReplacedFiles(l.out, &mixed),
 		lists.Of(slices.DeleteFunc(added, IsMarker), partitionOf))
 	return func(name, final, like string) error {
 		if err := l.giveLike(name, final, like); err != nil || IsMarker(final) || IsControlPath(final) {

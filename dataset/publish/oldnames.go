@@ -16,8 +16,8 @@ import (
 )
 
 // A program that runs a day again writes 2026-03-02.parquet again, and relies on replacing the old rows by that. So a
-// file that has lost rows gets its name back, and so does one that an overwrite keeps apart. It is published under a
-// name of its own first, because a commit needs the old and the new file at the same time, and is renamed when the old
+// file that has lost rows gets its name back, and so does one that a job keeps apart. It is published under a name of
+// its own first, because a commit needs the old and the new file at the same time, and is renamed when the old
 // one is gone.
 
 // oldName is the name To that the new file From gets back. Both are paths below the output. It is durable.
@@ -31,7 +31,7 @@ func oldNamesOf(a *commit.StepArgs, added []string) (names []oldName) {
 	switch {
 	case storage.IsURL(a.Conf.Out):
 		return nil
-	case a.Conf.Spec.FileName == model.KeptName:
+	case a.Replacement.KeepsNames && !a.Replacement.ChangesRows:
 		return keptNames(a.Conf.UUID, added)
 	case !a.Replacement.ChangesRows:
 		return nil

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	datanames "github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -11,29 +12,40 @@ import (
 
 // This file has what differs in a directory for a job with layout.Replacement.ChangesRows.
 
-// originals finds the files that a job writes again. The zero value has none.
+// originals finds the files that a job writes again one by one, also those that keep their names. The zero value has
+// none.
 type originals struct {
-	uuid string
-	// paths has the part of the new name before the UUID as its key. The rest can change with the codec.
+	// paths has the result of key for the new name as its key.
 	paths map[string]string
+	key   func(final string) string
 }
 
 func (l places) originalsOf(a commit.StepArgs) originals {
-	o := originals{uuid: a.Conf.UUID, paths: map[string]string{}}
-	for _, f := range a.Replacement.Files {
-		if a.Replacement.ChangesRows && f.Fate == layout.Carried {
-			dir, name := filepath.Split(f.Path)
-			stem, _, _ := strings.Cut(dir+model.RewrittenName(name, o.uuid, nil), o.uuid)
-			o.paths[stem] = filepath.Join(l.out, f.Path)
+	r, uuid := &a.Replacement, a.Conf.UUID
+	o := originals{paths: map[string]string{}, key: func(final string) string {
+		if !r.ChangesRows && strings.Contains(final, "."+uuid) {
+			return datanames.Place(final)
+		}
+		stem, _, _ := strings.Cut(final, uuid) // the rest can change with the codec
+		return stem
+	}}
+	for _, f := range r.Files {
+		switch dir, name := filepath.Split(f.Path); {
+		case r.ChangesRows && f.Fate == layout.Carried:
+			o.paths[o.key(dir+model.RewrittenName(name, uuid, nil))] = filepath.Join(l.out, f.Path)
+		case !r.ChangesRows && r.KeepsNames && r.PassesOn(f):
+			o.paths[datanames.Place(f.Path)] = filepath.Join(l.out, f.Path)
 		}
 	}
 	return o
 }
 
-// of returns the path of the file whose place a new file takes; "" if it has new rows.
+// of returns the path of the file whose place a new file takes; "" if it has the rows of others.
 func (o originals) of(final string) string {
-	stem, _, _ := strings.Cut(final, o.uuid)
-	return o.paths[stem]
+	if len(o.paths) == 0 {
+		return ""
+	}
+	return o.paths[o.key(final)]
 }
 
 // refuseLinks refuses a job that removes rows of a symbolic link. The plan has seen the version of the target, so the

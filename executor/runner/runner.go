@@ -70,6 +70,10 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 		env.Log = slog.Default()
 	}
 	r := attempt{Env: env, Assignment: a, meter: resources.NewMeter(a.Threads)}
+	if s := a.Spec.Split; s != nil && len(s.Chunks) > 0 && s.Chunks[0].KeepsName {
+		r.Conf.Spec.FileName = model.KeptName
+		r.Conf.TargetFileBytes, r.Conf.Spec.MaxRowsPerFile = model.NamedFileBytes, 0
+	}
 	res, err := r.run(ctx)
 	if err == nil && res.Map != nil {
 		err = r.sampleKeys(ctx, res.Map)

@@ -19,6 +19,8 @@ type Replacement struct {
 	Partial bool `json:"partial,omitempty"`
 	// KeepsRows reports that the job writes each row of Files again, and no other row.
 	KeepsRows bool `json:"keeps_rows,omitempty"`
+	// KeepsNames reports that the new files with model.KeptName get the names of the files that they replace.
+	KeepsNames bool `json:"keeps_names,omitempty"`
 	// DropsKeys reports that the keys of earlier appends no longer count. Among plain files their markers and that of the
 	// read list are then in Files.
 	DropsKeys bool `json:"drops_keys,omitempty"`

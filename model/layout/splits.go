@@ -141,16 +141,19 @@ type File struct {
 	AmbiguousPath bool
 	// LateCodes states that a compaction must write the file again, because a page of codes follows one without codes.
 	LateCodes bool
-	// LeavesGaps states that the compaction of the file leaves gaps among the numbers of other files; see package names.
-	LeavesGaps bool
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.
 	Records bool
 	Dialect int // of a text file; see model.SplitChunk
-	// Rewritten is that of model.SplitChunk.
-	Rewritten bool
+	// Rewritten and KeepsName are those of model.SplitChunk.
+	Rewritten, KeepsName bool
 	// Table is set for a file of a table.
 	Table *model.TableFile
+}
+
+// AnyKeepsName reports whether one of some files keeps its name.
+func AnyKeepsName(files []File) bool {
+	return slices.ContainsFunc(files, func(f File) bool { return f.KeepsName })
 }
 
 // RowGroup describes the position and the content of a row group.
@@ -254,7 +257,7 @@ func (f File) Chunk(rowGroups []int) model.SplitChunk {
 	c := model.SplitChunk{
 		Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, FileSize: f.Size, ModTime: f.ModTime, ETag: f.ETag,
 		RowGroups: rowGroups, SortMin: f.sortMin(rowGroups),
-		Dialect: f.Dialect, Rewritten: f.Rewritten, Table: f.Table,
+		Dialect: f.Dialect, Rewritten: f.Rewritten, KeepsName: f.KeepsName, Table: f.Table,
 	}
 	for _, rg := range rowGroups {
 		if f.RowGroups[rg].Alone {

@@ -15,6 +15,11 @@ func (j *Job) Partitioning() model.Partitioning { return j.Spec().Partitioning()
 // HasLayout reports whether the job names a partitioner.
 func (j *Job) HasLayout() bool { return j.Spec().HasLayout() }
 
+// MovesRows reports whether an option decides which rows share a file within a partition.
+func (j *Job) MovesRows() bool {
+	return j.N > 0 || j.ShuffleRows != "" || len(j.By)+len(j.RangeBy)+len(j.ClusterBy) > 0
+}
+
 // KeepsOrder reports whether all rows are one partition, in the order of the input.
 func (j *Job) KeepsOrder() bool { return j.Spec().KeepsOrder() }
 

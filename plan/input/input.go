@@ -138,8 +138,11 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 	}
 	// The output is examined before the footers of the input, because text is read with the output's types and forms.
 	var fitted survey.Request
-	keepsApart := to == nil && r.Purpose == schemas.ForFiles && loss.KeepsApart(&r.Job, files.Files)
-	r.Job.NoShuffle = r.Job.NoShuffle || keepsApart
+	var kept map[string]bool
+	if to == nil && r.Purpose == schemas.ForFiles {
+		kept = loss.KeptApart(&r.Job, files.Files)
+	}
+	r.Job.NoShuffle = r.Job.NoShuffle || len(kept) > 0
 	if to != nil {
 		fitted, err = totable.Request(*r, *to)
 	} else {
@@ -152,8 +155,8 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 		return nil, err
 	}
 	s.InputOf = files.InputOf
-	if keepsApart {
-		s.Job.FileName = model.KeptName
+	if len(kept) > 0 && s.Schema != nil {
+		s = s.WithKeptNames(kept)
 	}
 	if to != nil && !r.Job.IsStaged { // otherwise the plan of the queries has guarded their inputs
 		return s, guard.ZoneOfTable(ctx, r.FS, s)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/contract"
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -164,6 +165,8 @@ type Compacted struct {
 	Orders []model.SortOrder
 	// Tidies states that it only removes the file without rows from plain files that have rows again.
 	Tidies bool
+	// Gaps is what the names of its files say about the numbers of those that it leaves.
+	Gaps names.GapsMark
 }
 
 // Files returns the files that the job reads; none if there is nothing to do.
@@ -172,6 +175,17 @@ func (s *Survey) Files() []layout.File {
 		return nil
 	}
 	return s.Schema.Input.Files
+}
+
+// WithKeptNames returns the survey of a job that writes the files with some paths again under their names.
+func (s *Survey) WithKeptNames(paths map[string]bool) *Survey {
+	next := *s
+	next.Schema = new(*s.Schema)
+	next.Schema.Input = s.Schema.Input.Clone()
+	for i, f := range next.Files() {
+		next.Files()[i].KeepsName = paths[f.Path]
+	}
+	return &next
 }
 
 // Rewrites reports whether the job replaces files of the dataset to which it adds rows.

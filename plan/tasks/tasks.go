@@ -20,10 +20,6 @@ import (
 // unlimitedFile is the target size of files that end after a number of rows only.
 const unlimitedFile = 1 << 50
 
-// namedFile is the target size of files that are named after a value or an input alone, so that a second one would have
-// no name. Unlike unlimitedFile, it can be multiplied by a number of partitions.
-const namedFile = 1 << 40
-
 // maker has the results of the earlier steps.
 type maker struct {
 	job          *compiled.Job
@@ -38,7 +34,7 @@ func Make(job *compiled.Job, sc *schemas.Schema, p partitioning.Result, conf mod
 	m := &maker{job: job, schema: sc, partitioning: p}
 	statements, err := sparkSQL(job, sc)
 	j := layout.Job{
-		Conf: conf, Splits: layout.Splits(sc.Input.Files, m.packing(slots, conf.Execution)),
+		Conf: conf, Splits: m.splits(m.packing(slots, conf.Execution)),
 		InputFiles: int64(len(sc.Input.Files)), InputRows: sc.Input.Rows, InputBytes: sc.Input.Bytes,
 		SparkSQL: statements, Directories: sc.DirectoryColumns(), Demand: m.demand(conf.Partitioning),
 	}
@@ -121,7 +117,7 @@ func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 	return layout.Packing{SplitSize: int64(m.job.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: len(m.job.SortColumns()) > 0, Ordered: m.job.InPlace() || keepsOrder,
 		FirstRows: m.partitioning.FirstRows, Large: kind != model.PartitionNone,
-		PerFile: m.job.FileName.NamesAfterInput()}
+		PerFile: m.job.FileName.HasInput()}
 }
 
 // targetFileBytes returns the size at which files end.
@@ -129,11 +125,8 @@ func (m *maker) targetFileBytes() int64 {
 	if m.partitioning.Rule.Kind == model.PartitionShuffled {
 		return unlimitedFile
 	}
-	if m.job.FileName == model.KeptName {
-		return namedFile
-	}
 	if name := m.job.FileName; name.FromData() && !strings.Contains(string(name), "{file}") && m.job.PlansFileSize() {
-		return namedFile
+		return model.NamedFileBytes
 	}
 	return int64(m.job.TargetFileSize)
 }

@@ -73,6 +73,9 @@ func (w *Writer) create(final, partition string) (*outFile, error) {
 		footer: footer{common: w.footers}, sender: sender{early: &w.early, uncached: w.finished.Load() > cachedBytes},
 	}
 	o.partition, _ = model.CutSection(partition)
+	if w.names.pattern == model.KeptName {
+		o.original = w.names.input
+	}
 	o.queue.backlog = &w.backlog
 	o.sender.reread = w.records != nil
 	o.footer.sorted.columns = w.sorting

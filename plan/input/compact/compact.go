@@ -14,6 +14,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -59,8 +60,8 @@ type Selection struct {
 	named, hiveNamed map[string]bool
 	// left are the files that leaveNamed has taken out of files.
 	left []file
-	// gaps is the result of leavesGaps.
-	gaps bool
+	// gaps is the result of markOfGaps.
+	gaps names.GapsMark
 }
 
 // Reasons why a compaction has nothing to do.
@@ -122,7 +123,8 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merg
 		s.listed.count(f.Size, int64(job.TargetFileSize))
 	}
 	_, scheduled := job.QuietTime()
-	s.named, s.hiveNamed = findDataNames(found, &job, !scheduled), findHiveNames(found, &job)
+	dataset := datasetOf(ctx, fsys, &job, found)
+	s.named, s.hiveNamed = findDataNames(dataset, found, &job, !scheduled), findHiveNames(found, &job)
 	if scheduled {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
 			return s, "", nil // the landing zone has had no files yet
@@ -171,7 +173,9 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job, merged Merg
 		return nil, "", err
 	}
 	blocked, err = s.choose(ctx, fsys, &job)
-	s.gaps = !job.DropFileNames && s.leavesGaps(found)
+	if !job.DropFileNames {
+		s.gaps = s.markOfGaps(dataset, found)
+	}
 	return s, blocked, err
 }
 
@@ -232,7 +236,8 @@ func Inspect(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parque
 	if len(s.unreadable()) > 0 {
 		in.Rows = -1
 	}
-	s.named, s.hiveNamed = findDataNames(found, job, true), findHiveNames(found, job)
+	s.named = findDataNames(datasetOf(ctx, fsys, job, found), found, job, true)
+	s.hiveNamed = findHiveNames(found, job)
 	s.leaveNamed(job)
 	in.Partitions = s.decide(job)
 	return in, nil

@@ -1,6 +1,7 @@
 package compact
 
 import (
+	"context"
 	"maps"
 	"path"
 	"slices"
@@ -20,22 +21,37 @@ import (
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // The name of a file can be data: readers select train-* or AAPL.parquet, and a scheduler writes 2026-03-02.parquet
 // again. A merge loses such names, so a compaction leaves the files, unless it has --drop-file-names.
 
+// datasetOf returns the dataset of a job that has found some files. The counters in their names can continue in the
+// partitions that it has not selected.
+func datasetOf(ctx context.Context, fsys vfs.FS, job *compiled.Job, found []parquet.Found) *names.Dataset {
+	selected := listing.RelPaths(found)
+	return names.NewDataset(job.Out, func() []string {
+		if job.Partitions != "" {
+			if all, err := existing.List(ctx, fsys, job.Out); err == nil { // otherwise more names count as data
+				return listing.RelPaths(all)
+			}
+		}
+		return selected
+	})
+}
+
 // findDataNames returns the RelPath of the files whose names are data, in the directories whose files the job can
 // change. A job that is attended leaves fewer. It compares the names of a subset only with each other, because a merge
 // keeps their word. And it unifies a file that is alone in its partition if others have the same name, as data.parquet
 // has in each day.
-func findDataNames(found []parquet.Found, job *compiled.Job, attended bool) map[string]bool {
+func findDataNames(dataset *names.Dataset, found []parquet.Found, job *compiled.Job, attended bool) map[string]bool {
 	if job.DropFileNames {
 		return nil
 	}
 	type group struct{ dir, subset string }
 	groups := map[group][]string{}
-	fullPaths := map[string]string{} // a date can begin above the dataset
 	numNamed := map[string]int{}
 	for _, f := range found {
 		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !scope.IsDocument(f) {
@@ -44,7 +60,6 @@ func findDataNames(found []parquet.Found, job *compiled.Job, attended bool) map[
 			if g := (group{dir, names.Subset(name)}); attended && g.subset != "" {
 				groups[g] = append(groups[g], name)
 			}
-			fullPaths[dir] = path.Dir(f.Path)
 			numNamed[name]++
 		}
 	}
@@ -55,7 +70,7 @@ func findDataNames(found []parquet.Found, job *compiled.Job, attended bool) map[
 			continue
 		}
 		files = slices.DeleteFunc(files, func(name string) bool { return isOwn(name) && !names.ExplainsGaps(name) })
-		for _, name := range names.Data(fullPaths[g.dir], files) {
+		for _, name := range dataset.Data(g.dir, files) {
 			if !attended || names.Subset(name) == g.subset {
 				named[g.dir+name] = true
 			}
@@ -77,13 +92,16 @@ func ownNames(pattern model.FileName) func(name string) bool {
 	return func(name string) bool { return names.IsOwn(name) || shape(name) == own }
 }
 
-// leavesGaps reports whether the job's files need names.MarkGaps, because files that it leaves would seem to be data
-// afterwards. It returns false if the mark would also expose a name that is data now.
-func (s *Selection) leavesGaps(found []parquet.Found) (isNeeded bool) {
+// markOfGaps returns the mark that the job's files need because files that it leaves would seem to be data afterwards.
+// It returns none that would also expose a name which is data now.
+func (s *Selection) markOfGaps(dataset *names.Dataset, found []parquet.Found) (mark names.GapsMark) {
 	isChosen, left := map[string]bool{}, map[string][]string{}
 	for _, i := range chosenOf(s.Partitions) {
 		f := s.files[i].found
 		isChosen[f.RelPath], left[path.Dir(f.RelPath)] = true, nil
+	}
+	if mark = dataset.MarkAfter(slices.Collect(maps.Keys(isChosen))); mark != "" {
+		return mark
 	}
 	fullPaths := map[string]string{}
 	for _, f := range found {
@@ -92,17 +110,17 @@ func (s *Selection) leavesGaps(found []parquet.Found) (isNeeded bool) {
 			left[dir], fullPaths[dir] = append(left[dir], path.Base(f.RelPath)), path.Dir(f.Path)
 		}
 	}
-	marked := model.DefaultFileName.Of(0, 0, names.MarkGaps(uuid.Nil.String())) + ".parquet"
+	marked := model.DefaultFileName.Of(0, 0, names.GapsInDirectory.In(uuid.Nil.String())) + ".parquet"
 	for dir, files := range left {
 		exposed := lists.Without(names.Data(fullPaths[dir], files), names.Data(fullPaths[dir], append(files, marked)))
 		for _, name := range exposed {
 			if s.named[path.Join(dir, name)] {
-				return false
+				return ""
 			}
-			isNeeded = true
+			mark = names.GapsInDirectory
 		}
 	}
-	return isNeeded
+	return mark
 }
 
 // noteDataNames adds the note of a schedule for the files that it would merge if they had other names.

@@ -50,9 +50,6 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	if err != nil {
 		return nil, err
 	}
-	for i := range result.Files() {
-		result.Files()[i].LeavesGaps = s.gaps
-	}
 	result.Job.BloomFilter = s.withFilters(job.BloomFilter, result.Schema.Columns)
 	return result, nil
 }
@@ -81,7 +78,7 @@ func damageNote(dir string, damage error) model.Note {
 // are still in memory.
 func (s *Selection) chosen() (files []parquet.Found, known map[string]*parquet.File, compacted survey.Compacted) {
 	known = map[string]*parquet.File{}
-	compacted.Later = laterOf(s.Partitions)
+	compacted.Later, compacted.Gaps = laterOf(s.Partitions), s.gaps
 	for _, p := range s.Partitions {
 		if len(p.Chosen) > 0 {
 			compacted.Partitions++

@@ -6,9 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/names"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -23,27 +21,8 @@ import (
 
 // The name of a file can be data, as that of ACME.parquet is. It matters only where a job writes the rows of the file
 // again. A compaction leaves such a file, and a delete or an upsert gives it its name back. So does an overwrite that
-// need not mix files. Any other job is refused.
-
-// dataNames returns those of some files below out whose names are data, by their directories. It leaves out the
-// directories with fewer files than least.
-func dataNames(out string, files []string, least int) map[string][]string {
-	byDir := map[string][]string{}
-	for _, file := range files {
-		dir, name := path.Split(file)
-		byDir[dir] = append(byDir[dir], name)
-	}
-	named := map[string][]string{}
-	for dir, own := range byDir {
-		if len(own) < least {
-			continue
-		}
-		for _, name := range names.Data(path.Join(out, dir), own) {
-			named[dir] = append(named[dir], dir+name)
-		}
-	}
-	return named
-}
+// need not mix files, and one odd file among made names also stays apart from a sort or a new type. Any other job is
+// refused.
 
 // givesUpNames reports whether the user does not need the names of the output's files, or keeps them in a column.
 func givesUpNames(job *compiled.Job) bool {
@@ -56,63 +35,63 @@ func givesUpNames(job *compiled.Job) bool {
 		})
 }
 
-// mixesRows reports whether an option of an overwrite makes one file depend on the rows of several, or names it.
-func mixesRows(job *compiled.Job) bool {
-	moves := job.N > 0 || job.ShuffleRows != "" || len(job.By)+len(job.RangeBy)+len(job.ClusterBy)+len(job.SortWithin) > 0
-	shapesFiles := job.FileName != "" || job.MaxRowsPerFile > 0 || !job.PlansFileSize()
-	return moves || shapesFiles || job.ChangesRows() || job.Limit > 0
+// movesRows reports whether an option of an overwrite decides into which file a row goes, or names that file.
+func movesRows(job *compiled.Job) bool {
+	columns := model.DirectoryColumns(job.PartitionBy)
+	fillsDirectory := func(r model.Rename) bool { return slices.Contains(columns, r.To) }
+	return job.MovesRows() || slices.ContainsFunc(job.Renames(), fillsDirectory) || job.FileName != "" ||
+		job.MaxRowsPerFile > 0 || job.ChangesRows() || job.Limit > 0
 }
 
-// maxStem leaves room in a name for a UUID and an ending.
-const maxStem = hive.MaxName - 56
-
-// KeepsApart reports whether an overwrite of its own input writes each file again under its name, because some names are
-// data. It returns false if the job has to mix files, which Check then refuses.
-func KeepsApart(job *compiled.Job, read []parquet.Found) bool {
+// KeptApart returns the paths of the files that an overwrite of its own input writes again under their names, because
+// some names are data. It returns none if the job has to mix such files, which Check then refuses.
+func KeptApart(job *compiled.Job, read []parquet.Found) map[string]bool {
 	roots := listing.ReplacedInputs(job)
 	if job.Replaces != compiled.ReplaceAll || len(job.Input) != 1 || len(roots) != 1 || givesUpNames(job) ||
-		mixesRows(job) {
-		return false
+		movesRows(job) {
+		return nil
 	}
 	root := strings.TrimSuffix(roots[0], "/") + "/"
 	files := lists.Of(read, func(f parquet.Found) string { return strings.TrimPrefix(f.Path, root) })
-	if len(dataNames(job.Out, files, 2)) == 0 {
-		return false
-	}
-	columns, taken := model.DirectoryColumns(job.PartitionBy), map[string]bool{}
-	for _, file := range files {
-		// The job dissolves the directories that are no columns, so files of several can meet.
-		partition := lists.Filter(strings.Split(path.Dir(file), "/"),
-			func(name string) bool { return strings.Contains(name, "=") })
-		stem, _ := names.Split(path.Base(file))
-		place := path.Join(path.Join(partition...), stem)
-		if taken[place] || !slices.Equal(hive.Names(file), columns) || len(stem) > maxStem || !utf8.ValidString(stem) {
-			return false
+	named := names.NewDataset(job.Out, func() []string { return files }).DataAmong(files, 2)
+	kept := files
+	if mergesOthers := len(job.SortWithin) > 0 || !job.PlansFileSize(); mergesOthers {
+		if kept = slices.Concat(slices.Collect(maps.Values(named))...); len(kept) > len(named) {
+			return nil // some directory has more than an odd file
 		}
-		taken[place] = true
 	}
-	return true
+	if len(named) == 0 || !names.CanKeep(kept, files, model.DirectoryColumns(job.PartitionBy)) {
+		return nil
+	}
+	return lists.Set(lists.Of(kept, func(file string) string { return root + file }))
 }
 
-func (g *gate) keepsApart() bool { return g.Job.FileName == model.KeptName }
+// readWith returns the paths below the output of those files that the job reads and that have a property.
+func (g *gate) readWith(has func(layout.File) bool) map[string]bool {
+	roots := append(listing.ReplacedInputs(&g.Job), g.Job.Out) // an input can reach the output by a link
+	return lists.Set(lists.Of(lists.Filter(g.Files(), has), func(f layout.File) string {
+		for _, root := range roots {
+			if rel, isBelow := strings.CutPrefix(f.Path, strings.TrimSuffix(root, "/")+"/"); isBelow {
+				return rel
+			}
+		}
+		return f.Path
+	}))
+}
 
 // checkNames refuses a job that mixes the rows of a file whose name is data with others.
 func (g *gate) checkNames(ctx context.Context) error {
-	r := g.Replacement
-	g.warnOfRenamedObjects()
-	if r.Partial || g.keepsApart() || givesUpNames(g.Given) { // a compaction has chosen its files by the same rule
+	r, kept := g.Replacement, g.readWith(func(f layout.File) bool { return f.KeepsName })
+	g.warnOfRenamedObjects(kept)
+	if r.Partial || givesUpNames(g.Given) { // a compaction has chosen its files by the same rule
 		return nil
 	}
 	// A new type brings files into a job that would not read them otherwise.
-	retyped := map[string]bool{}
-	for _, f := range g.Files() {
-		if f.Rewritten {
-			retyped[strings.TrimPrefix(f.Path, strings.TrimSuffix(g.Job.Out, "/")+"/")] = true
-		}
-	}
+	retyped := g.readWith(func(f layout.File) bool { return f.Rewritten })
 	readsStored := !r.ChangesRows && (r.ReadsAll || listing.ReplacesInput(&g.Job))
-	mixed := lists.Filter(r.Files, func(f layout.OldFile) bool { return retyped[f.Path] || (readsStored && r.PassesOn(f)) })
-	lost, named := g.namedAmong(mixed, 2)
+	lost, named := g.namedAmong(lists.Filter(r.Files, func(f layout.OldFile) bool {
+		return !kept[f.Path] && (retyped[f.Path] || (readsStored && r.PassesOn(f)))
+	}), 2)
 	if len(lost) > 0 && r.Scope == layout.ScopeWritten {
 		if g.AwaitsRows { // the job that writes them passes the gate again
 			return nil
@@ -123,41 +102,37 @@ func (g *gate) checkNames(ctx context.Context) error {
 		}
 		lost = lists.Filter(lost, isReplaced)
 	}
-	for _, file := range lost {
-		dir, _ := path.Split(file)
-		switch own := named[dir]; {
-		case !retyped[file]:
-			return model.Failf(model.ReasonUser, "the job would mix the rows of files whose names are data, such as %s: "+
-				"keep the names in a column with --file-name-column file, or give them up with --drop-file-names",
-				strings.Join(own[:min(len(own), 2)], " and "))
-		case len(own) > 1:
-			return model.Failf(model.ReasonUser, "a new type would merge %s and %s, whose names are data: first change the "+
-				"type with --type and --mode overwrite from the dataset itself, which keeps the names, or give them up with "+
-				"--drop-file-names", own[0], own[1])
-		}
+	if len(lost) == 0 {
+		return nil
 	}
-	if len(lost) > 0 {
-		g.notes = append(g.notes, model.CodeFileNames.Note(
-			"the new type merges these files with the others, so their names are lost: "+model.NameSome(lost)))
+	dir, _ := path.Split(lost[0])
+	examples := strings.Join(named[dir][:min(len(named[dir]), 2)], " and ")
+	if retyped[lost[0]] {
+		return model.Failf(model.ReasonUser, "a new type would merge files whose names are data, such as %s: first change "+
+			"the type with --type and --mode overwrite from the dataset itself, which keeps the names, or give them up with "+
+			"--drop-file-names", examples)
 	}
-	return nil
+	return model.Failf(model.ReasonUser, "the job would mix the rows of files whose names are data, such as %s: "+
+		"keep the names in a column with --file-name-column file, or give them up with --drop-file-names", examples)
 }
 
 // namedAmong returns the sorted paths of those of some old files whose names are data, and all such paths of their
-// directories. least is that of dataNames.
+// directories. It leaves out the directories with fewer files than least.
 func (g *gate) namedAmong(some []layout.OldFile, least int) (among []string, named map[string][]string) {
 	isAmong, dirs := map[string]bool{}, map[string]bool{}
 	for _, f := range some {
 		isAmong[f.Path], dirs[path.Dir(f.Path)] = true, true
 	}
-	var files []string
-	for _, f := range g.Old {
-		if dirs[path.Dir(f.Path)] && publish.IsData(f) && (isAmong[f.Path] || !publish.IsSpared(f.Path)) {
-			files = append(files, f.Path)
+	inDirs := func(isIn func(dir string) bool) (files []string) {
+		for _, f := range g.Old {
+			if isIn(path.Dir(f.Path)) && publish.IsData(f) && (isAmong[f.Path] || !publish.IsSpared(f.Path)) {
+				files = append(files, f.Path)
+			}
 		}
+		return slices.Sorted(slices.Values(files))
 	}
-	slices.Sort(files)
-	named = dataNames(g.Job.Out, files, least)
+	dataset := names.NewDataset(g.Job.Out, func() []string { return inDirs(func(string) bool { return true }) })
+	named = dataset.DataAmong(inDirs(func(dir string) bool { return dirs[dir] }), least)
 	for _, dir := range slices.Sorted(maps.Keys(named)) {
 		among = append(among, lists.Filter(named[dir], func(file string) bool { return isAmong[file] })...)
 	}
@@ -166,17 +141,17 @@ func (g *gate) namedAmong(some []layout.OldFile, least int) (among []string, nam
 
 // warnOfRenamedObjects warns if an object cannot get a name back that is data. A store cannot give that name to a new
 // object in the step in which all other objects change.
-func (g *gate) warnOfRenamedObjects() {
+func (g *gate) warnOfRenamedObjects(kept map[string]bool) {
 	r := g.Replacement
-	if !storage.IsURL(g.Dir) || (!r.ChangesRows && !g.keepsApart()) {
+	if !storage.IsURL(g.Dir) || (!r.ChangesRows && len(kept) == 0) {
 		return
 	}
 	least := 1 // a scheduler also writes 2026-03-02.parquet again if it is alone
-	if g.keepsApart() {
+	if !r.ChangesRows {
 		least = 2
 	}
 	again := lists.Filter(r.Files,
-		func(f layout.OldFile) bool { return g.keepsApart() || (0 < f.Lost && f.Lost < f.Rows) })
+		func(f layout.OldFile) bool { return kept[f.Path] || (0 < f.Lost && f.Lost < f.Rows) })
 	if renamed, _ := g.namedAmong(again, least); len(renamed) > 0 {
 		g.notes = append(g.notes, model.CodeFileNames.Warningf("an object that is written again, such as %s, gets a UUID "+
 			"in its name: a program that writes it under the old name adds its rows a second time", renamed[0]))

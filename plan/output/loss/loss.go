@@ -3,7 +3,7 @@
 //
 // Check is the gate that every job with plain files passes before its tasks run. Two things cannot wait for it:
 //
-//	KeepsApart   lets an overwrite write its files again one by one, which decides its tasks
+//	KeptApart    lets an overwrite write its files again one by one, which decides its tasks
 //	OneDataset   precedes a search for keys or for a condition, which would mistake the rows of several tables for those
 //	             of one, and could end the job without a replacement; Searched judges the partitions that it opens
 //

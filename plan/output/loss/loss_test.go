@@ -86,6 +86,7 @@ func TestNamesThatAreDataAreKeptOrGivenUp(t *testing.T) {
 		{own + "partition_by: [v]", mixes},
 		{own + "select: [id]", mixes},
 		{own + "sort_within: [id]", mixes},
+		{own + "select: [id, v as day]", mixes},
 		{own + "n: 1", mixes},
 		{own + "unique_by: [id]", mixes},
 		{own + "max_rows_per_file: 5", mixes},
@@ -95,11 +96,14 @@ func TestNamesThatAreDataAreKeptOrGivenUp(t *testing.T) {
 		{"mode: overwrite, input: [out, in]", mixes},
 		{"mode: overwrite, input: [loads], out: loads", mixes},
 		{"mode: overwrite, input: [odd], out: odd", apart},
+		{"mode: overwrite, input: [odd], out: odd, sort_within: [id]", apart},
+		{"mode: overwrite, input: [odd], out: odd, target_file_size: 1GB", apart},
 		{"mode: overwrite, input: [odd], out: odd, n: 1", mixes},
-		{"mode: append, input: [wide], widen: true", "user: a new type would merge day=1/ACME.parquet and day=1/BOLT..."},
+		{"mode: append, input: [wide], widen: true", "user: a new type would merge ...day=1/ACME.parquet..."},
 		{"mode: append, input: [wide], widen: true, file_name_column: file, merge_schema: true", "user: a new type..."},
 		{"mode: append, input: [wide], widen: true, drop_file_names: true", "false"},
-		{"mode: append, input: [wide], widen: true, out: odd", "false"},
+		{"mode: append, input: [wide], widen: true, out: odd", apart},
+		{"mode: append, input: [wide], widen: true, out: odd, partition_by: [day], n: 2", "user: a new type..."},
 		// These jobs write no row of the two files again, or give them their names back.
 		{"mode: overwrite_partitions, input: [wide], widen: true", "false"},
 		{"mode: overwrite", "false"},
@@ -112,6 +116,6 @@ func TestNamesThatAreDataAreKeptOrGivenUp(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		return p.Job.FileName == model.KeptName, nil
+		return p.Tasks.Replacement.KeepsNames, nil
 	})
 }

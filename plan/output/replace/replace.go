@@ -32,7 +32,7 @@ type Findings struct {
 func rulesOf(s Findings) (r layout.Replacement) {
 	c := s.Changes
 	r = layout.Replacement{Files: c.Losing, ChangesRows: len(c.Losing) > 0, Watched: c.Watched, Keys: c.Keys,
-		Supersedes: c.Supersedes, ReadsAll: s.Job.QueriesOutput()}
+		Supersedes: c.Supersedes, ReadsAll: s.Job.QueriesOutput(), KeepsNames: layout.AnyKeepsName(s.Files())}
 	r.Supersedes = r.Supersedes || (r.ReadsAll && s.Job.Removes()) // a query can leave out any stored row
 	switch job := &s.Job; {
 	case r.ChangesRows:

@@ -59,6 +59,7 @@ func (w *widening) addOldFiles(fitted *schema.Schema) (*footers.Input, *schemas.
 	if err := more.CheckBounds(w.Job, slices.Sorted(maps.Values(numbers)), fitted, unify.CannotWiden); err != nil {
 		return nil, nil, err
 	}
+	w.keepOddFiles(more.Files)
 	return w.own.Input.Append(&more), &schemas.Rewritten{Metadata: w.old.Metadata,
 		Kinds: slices.Sorted(maps.Keys(numbers)), Added: parquet.ColumnNames(w.own.ToAdd.Schema),
 		Changes: w.describeChanges(fitted, more.Kinds)}, nil

@@ -60,9 +60,6 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 		return nil, err
 	}
 	fit := &schemas.Fit{Schema: fitted, Input: own.Input, Notes: notes}
-	if w.Job != o.Job {
-		fit.Job = w.Job
-	}
 	movesOrRecodes := len(w.Dataset.MovedColumns())+len(recoded.Columns) > 0
 	if movesOrRecodes && !o.OneOfMany {
 		if w.old, err = datasetFooters.Read(ctx); err != nil {
@@ -79,6 +76,9 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 				return nil, err
 			}
 		}
+	}
+	if w.Job != o.Job {
+		fit.Job = w.Job
 	}
 	fit.Dataset = w.Dataset
 	return fit, nil

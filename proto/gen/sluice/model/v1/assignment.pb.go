@@ -712,6 +712,8 @@ type JobConf struct {
 	NewColumns []string `protobuf:"bytes,480,rep,name=new_columns,json=newColumns" json:"new_columns,omitempty"`
 	// Whether types_of is a neighbour of the output, so that widen is the whole advice on a value that does not fit.
 	Lent bool `protobuf:"varint,481,opt,name=lent" json:"lent,omitempty"`
+	// The command in that advice; empty if it has none.
+	WidenCommand string `protobuf:"bytes,482,opt,name=widen_command,json=widenCommand" json:"widen_command,omitempty"`
 	// Dialects of text files that differ from the defaults and the options. See SplitChunk.dialect.
 	Dialects []*Dialect `protobuf:"bytes,230,rep,name=dialects" json:"dialects,omitempty"`
 	// Whether the types of text columns were inferred from a sample.
@@ -1051,6 +1053,13 @@ func (x *JobConf) GetLent() bool {
 		return x.Lent
 	}
 	return false
+}
+
+func (x *JobConf) GetWidenCommand() string {
+	if x != nil {
+		return x.WidenCommand
+	}
+	return ""
 }
 
 func (x *JobConf) GetDialects() []*Dialect {
@@ -1894,7 +1903,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\x8e\x12\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xb4\x12\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1940,7 +1949,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\arenames\x18\xb6\x02 \x03(\v2\x17.sluice.model.v1.RenameR\arenames\x12 \n" +
 	"\vnew_columns\x18\xe0\x03 \x03(\tR\n" +
 	"newColumns\x12\x13\n" +
-	"\x04lent\x18\xe1\x03 \x01(\bR\x04lent\x125\n" +
+	"\x04lent\x18\xe1\x03 \x01(\bR\x04lent\x12$\n" +
+	"\rwiden_command\x18\xe2\x03 \x01(\tR\fwidenCommand\x125\n" +
 	"\bdialects\x18\xe6\x01 \x03(\v2\x18.sluice.model.v1.DialectR\bdialects\x12\x1b\n" +
 	"\binferred\x18\xe7\x01 \x01(\bR\binferred\x12-\n" +
 	"\x04spec\x18\xc8\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x1e\n" +

@@ -54,6 +54,8 @@ type SplitChunk struct {
 	Dialect int64 `protobuf:"varint,230,opt,name=dialect" json:"dialect,omitempty"`
 	// Whether the file is a Parquet file of the output, whose rows are written again.
 	Rewritten bool `protobuf:"varint,402,opt,name=rewritten" json:"rewritten,omitempty"`
+	// Whether the chunk is a whole file of the output, which becomes one new file with the same name.
+	KeepsName bool `protobuf:"varint,403,opt,name=keeps_name,json=keepsName" json:"keeps_name,omitempty"`
 	// For the partitioner shuffled: the number of the first row of each element in row_groups or ranges, among all rows of
 	// the job.
 	Numbers []int64 `protobuf:"varint,460,rep,packed,name=numbers" json:"numbers,omitempty"`
@@ -196,6 +198,13 @@ func (x *SplitChunk) GetDialect() int64 {
 func (x *SplitChunk) GetRewritten() bool {
 	if x != nil {
 		return x.Rewritten
+	}
+	return false
+}
+
+func (x *SplitChunk) GetKeepsName() bool {
+	if x != nil {
+		return x.KeepsName
 	}
 	return false
 }
@@ -3433,7 +3442,7 @@ var File_sluice_model_v1_task_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
-	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\"\x9f\x04\n" +
+	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\"\xbf\x04\n" +
 	"\n" +
 	"SplitChunk\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x19\n" +
@@ -3451,7 +3460,9 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05alone\x18H \x03(\x03R\x05alone\x12\x1c\n" +
 	"\tfrom_path\x18\x96\x01 \x03(\tR\bfromPath\x12\x19\n" +
 	"\adialect\x18\xe6\x01 \x01(\x03R\adialect\x12\x1d\n" +
-	"\trewritten\x18\x92\x03 \x01(\bR\trewritten\x12\x19\n" +
+	"\trewritten\x18\x92\x03 \x01(\bR\trewritten\x12\x1e\n" +
+	"\n" +
+	"keeps_name\x18\x93\x03 \x01(\bR\tkeepsName\x12\x19\n" +
 	"\anumbers\x18\xcc\x03 \x03(\x03R\anumbers\x121\n" +
 	"\x05table\x18\xd8\x04 \x01(\v2\x1a.sluice.model.v1.TableFileR\x05table\x12,\n" +
 	"\x05masks\x18\x98\x11 \x03(\v2\x15.sluice.model.v1.MaskR\x05masks\"n\n" +
