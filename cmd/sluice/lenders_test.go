@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3test"
@@ -172,12 +173,72 @@ func TestTheRepairOfFilesLeavesOtherTablesAsTheyAre(t *testing.T) {
 		s.quietly(fmt.Sprintf("convert t%d.csv d/t%[1]d.parquet", n))
 	}
 	s.Chdir("d")
-	s.refused("convert ../t4.csv t4.parquet", exitUsage, "convert each earlier file")
-	s.Chdir("..")
-	s.told("convert t4.csv d/t4.parquet").follow()
-	s.quietly("convert t4.csv d/t4.parquet")
-	s.wantRows("from 'd/t[134].parquet'", "1|4.0", "3|5.0", "4|2.5")
-	s.wantRows("from 'd/t2.parquet'", "x")
+	s.asParquet("t5.parquet", "id,price,area\n5,6,7\n")
+	const job = "convert ../t4.csv t4.parquet"
+	s.must(job + " --type price=double --dry-run")
+	s.refused(job, exitUsage, "add --type price=double instead")
+	for command := range strings.SplitSeq(s.told(job).command(), " && sluice ") {
+		s.must(command)
+	}
+	s.quietly(job)
+	s.wantRows("from 't[134].parquet'", "1|4.0", "3|5.0", "4|2.5")
+	s.wantRows("from 't5.parquet'", "5|6.0|7")
+	s.wantRows("from 't2.parquet'", "x")
+}
+
+func TestLentTextChangesNoOrderAndNoCondition(t *testing.T) {
+	testpart.Only(t, "e2e")
+	const texts = "id,price,on\n1,call,never"
+	const values = "id,price,on\n2,100.10,2026-03-02\n3,9.50,2026-03-01\n4,60,2026-03-03"
+	lenders := lists.Filter(sideBySides, func(way sideBySide) bool { return !way.isDay && way.name != "sorted query" })
+	eachRow(t, lenders, func(r *outputRow) {
+		run := func(dir, options, ids, columns string) {
+			r.Helper()
+			r.dir = dir
+			r.quietly(r.load(1, texts))
+			r.wantSaid(r.must(r.load(2, values)+" "+options), "--type price=string", strings.Contains(columns, "DOUBLE"))
+			r.wantRows("select string_agg(id, '') "+r.from(2), ids)
+			r.wantColumns(2, "id BIGINT, "+columns)
+		}
+		run("sort", "--sort-within 'price desc'", "243", "price DOUBLE, on VARCHAR")
+		run("date", "--sort-within on", "324", "price VARCHAR, on VARCHAR")
+		run("given", "--sort-within price --type price=string", "243", "price VARCHAR, on VARCHAR")
+		if !strings.HasPrefix(r.job, "query") {
+			run("where", "--where 'price > 50'", "24", "price DOUBLE, on VARCHAR")
+			run("equal", `--where "price like '9%'"`, "3", "price VARCHAR, on VARCHAR")
+		}
+	})
+}
+
+func TestLentTextChangesNoOrderInOtherFormats(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", "")
+	s.write("a.csv", "price\ncall\n")
+	s.write("b.csv", "price\n100\n9\n60\n")
+	s.must("convert b.csv b.parquet")
+	s.must("convert a.csv t1.parquet")
+	s.must("convert b.parquet t2.parquet --sort-within price --where 'price > 10'")
+	s.must("convert t2.parquet sorted.csv")
+	s.wantFile("sorted.csv", "price\n60\n100\n")
+
+	s.must("repartition a.csv --format csv --out d/shop=1")
+	s.must("repartition b.csv --format csv --out d/shop=2 --sort-within price")
+	s.wantFile(s.onlyFile("d/shop=2/*.csv"), "price\n9\n60\n100\n")
+}
+
+func TestTheRefusalsOfNeighboursHaveTheirCommand(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.asParquet("d/day=1/part-0.parquet", "id,price\n1,4\n")
+	s.asParquet("in/a.parquet", "id,price\n2,5\n")
+	s.asParquet("in/b.parquet", "id,price\n3,2026-03-02\n")
+	for _, job := range []string{"query 'select id, price / 2 as price from t' --input t=in/a.parquet",
+		"repartition in --merge-schema"} {
+		_, failure := outcomeOf(s.try(job + " --out d/day=2 -o json"))
+		if failure.Command == "" || !strings.Contains(failure.Message, "`"+failure.Command+"`") {
+			t.Errorf("%s: got the command %q for %s", job, failure.Command, failure.Message)
+		}
+	}
 }
 
 func TestOrdinarySingleFilesAreNotRefused(t *testing.T) {

@@ -26,6 +26,8 @@ type Dataset struct {
 	Rewritten bool
 	// Lent states that Dir is a neighbour of the output, so that only another job can give a column a wider type.
 	Lent bool
+	// Command is that in Widen, if the dataset is lent.
+	Command string
 	// Computed states that the rows are the result of a query or a command.
 	Computed bool
 	Table    *model.TableWriting // nil unless the output is a table
@@ -33,7 +35,8 @@ type Dataset struct {
 
 // DatasetOf returns the output of a job.
 func DatasetOf(conf *model.JobConf) Dataset {
-	d := Dataset{Dir: conf.TypesOf, Widen: conf.Widen, Lent: conf.Lent, PartitionBy: conf.Partitioning.PartitionBy}
+	d := Dataset{Dir: conf.TypesOf, Widen: conf.Widen, Lent: conf.Lent, Command: conf.WidenCommand,
+		PartitionBy: conf.Partitioning.PartitionBy}
 	if conf.ToTable != nil { // also a new table has types of its own
 		d.Dir, d.Table = cmp.Or(d.Dir, conf.Spec.Out), conf.ToTable
 	}

@@ -278,7 +278,8 @@ func (r *leafReader) check(v *vector.Vector) error {
 // doesNotFit returns the error for a value of rows that are added to a dataset.
 func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) error {
 	to := r.leaf.column
-	advice := model.Phrase{Text: cmp.Or(adviseTruncation(from, to), "correct the value") + ", or " + r.dataset.Widen}
+	advice := model.Phrase{Text: cmp.Or(adviseTruncation(from, to), "correct the value") + ", or " + r.dataset.Widen,
+		Command: r.dataset.Command}
 	switch asText := "--type " + layout.Quote(coltype.Text(to.Path(), "string")); {
 	case r.dataset.Lent && r.dataset.Widen != "" && r.dataset.Computed:
 		advice.Text = "cast it in the query, or " + r.dataset.Widen

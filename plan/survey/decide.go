@@ -22,8 +22,8 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 	o := schemas.Options{Job: &s.Job, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
 		Shown: r.Shown, OneOfMany: r.OneOfMany, Feed: r.Feed, Result: r.Result, FromJSON: isJSON(in) || r.Result.FromJSON}
 	if o.Dataset.IsLent() {
-		o.Repair = func(types ...string) string {
-			return o.Dataset.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true}).Text
+		o.Repair = func(types ...string) model.Phrase {
+			return o.Dataset.Neighbours.Repair(ctx, existing.Conversion{Types: types, Certain: true})
 		}
 	}
 	own, err := schemas.Join(o, in)

@@ -21,6 +21,7 @@ func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	stored := m.schema.StoredTypes(m.job)
 	conf.TypesOf, conf.Widen = stored.Of, stored.Widen
 	conf.NewColumns, conf.Lent = stored.NewColumns, stored.Lent
+	conf.WidenCommand = stored.WidenCommand
 	if before := m.schema.Declared.Before; len(before) > 0 && m.schema.Input.Rewrites() {
 		var err error
 		if conf.Declared, err = json.Marshal(before); err != nil {

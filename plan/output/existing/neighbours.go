@@ -24,6 +24,8 @@ import (
 type Neighbours struct {
 	// OnlyTypes states that they may be another table, so that the job keeps its own columns and fields.
 	OnlyTypes bool
+	// Unlent are the columns of text whose type the job does not take, because it needs the order of its own values.
+	Unlent []string
 	// InPath are the columns that readers take from the path of the output.
 	InPath []string
 	// Having returns the path of a neighbour that has the type of a stored column.
@@ -31,7 +33,7 @@ type Neighbours struct {
 	// Repair returns the advice that converts the neighbours, with a command if there is one.
 	Repair func(context.Context, Conversion) model.Phrase
 	// Advice is what helps if a task finds a value that does not fit. Package widen sets it.
-	Advice string
+	Advice model.Phrase
 }
 
 // Conversion is what a repair changes.
@@ -146,7 +148,9 @@ func (n *Neighbours) Join(dir string, parts []*DataSet, keeps func(column string
 	if n.OnlyTypes {
 		d.differs, d.Codecs = false, nil
 	}
-	fields = lists.Filter(fields, func(f schema.Node) bool { return keeps(f.Name()) })
+	fields = lists.Filter(fields, func(f schema.Node) bool { // readers of CSV need the place of each column
+		return keeps(f.Name()) && (d.Text() || !slices.Contains(n.Unlent, f.Name()))
+	})
 	var err error
 	for i := 0; i < len(fields) && err == nil; i++ {
 		fields[i], err = unify.Copy(fields[i], fields[i].RepetitionType())
@@ -163,6 +167,7 @@ func (n *Neighbours) Join(dir string, parts []*DataSet, keeps func(column string
 		Partitions: lists.Filter(first.Description.Partitions, func(f arrow.Field) bool { return !n.isInPath(f.Name) })}
 	if d.Text() {
 		d.blank = slices.DeleteFunc(parquet.ColumnNames(d.Schema), d.Description.HasValue)
+		d.blank = append(d.blank, n.Unlent...)
 	}
 	return d, nil
 }

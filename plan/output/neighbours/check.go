@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/contract"
@@ -11,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/brief"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 	"github.com/sluice-engine/sluice/model/shell"
@@ -66,26 +68,37 @@ func (c *Choice) inFiles(column string) bool {
 }
 
 // warnOfTypes warns of the neighbours that have other types than the output although the job has been accepted: the user
-// has chosen a type, or the neighbours differ from each other.
-func (c *Choice) warnOfTypes(ctx context.Context, sc *schemas.Schema) model.Notes {
-	var changes []contract.Change
+// has chosen a type, the job needs its own, or the neighbours differ from each other.
+func (c *Choice) warnOfTypes(ctx context.Context, sc *schemas.Schema) (notes model.Notes) {
+	var changes, ordered []contract.Change
 	var types []string
+	unlent := lowered(c.unlent())
 	for _, own := range unify.Fields(sc.Columns) {
 		at := slices.IndexFunc(c.parts, func(p *part) bool {
 			theirs := p.Column(own.Name())
 			return theirs != nil && contract.Differ(theirs, own)
 		})
-		if at >= 0 && c.inFiles(own.Name()) {
-			changes = append(changes, contract.Change{Stored: c.parts[at].Column(own.Name()), Own: own, In: c.parts[at].path})
-			types = append(types, coltype.Text(own.Name(), contract.TypeName(own)))
+		if at < 0 || !c.inFiles(own.Name()) {
+			continue
+		}
+		change := contract.Change{Stored: c.parts[at].Column(own.Name()), Own: own, In: c.parts[at].path}
+		if unlent[strings.ToLower(own.Name())] && !c.job.GivenTypes().Names(own.Name()) {
+			ordered = append(ordered, change)
+		} else {
+			changes, types = append(changes, change), append(types, coltype.Text(own.Name(), contract.TypeName(own)))
 		}
 	}
+	if len(ordered) > 0 { // the text of the neighbours need not have that type
+		asText := coltype.Text(ordered[0].Own.Name(), contract.TypeName(ordered[0].Stored))
+		notes = append(notes, model.CodeSiblingsDiffer.Warningf("%s, which sorts or compares its values: if readers open "+
+			"these files together, store and compare text with --type %s", contract.Describe(ordered), quote.Word(asText)))
+	}
 	if len(changes) == 0 {
-		return nil
+		return notes
 	}
 	advice := c.repair(ctx, existing.Conversion{Types: types, Certain: true})
-	return model.Notes{model.CodeSiblingsDiffer.Warningf("%s: readers of all files can change values or fail; %s",
-		contract.Describe(changes), advice)}
+	return append(notes, model.CodeSiblingsDiffer.Warningf("%s: readers of all files can change values or fail; %s",
+		contract.Describe(changes), advice))
 }
 
 // checkBuckets refuses files without buckets next to a neighbour whose files are buckets.

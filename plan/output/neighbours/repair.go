@@ -69,15 +69,8 @@ func (c *Choice) repair(ctx context.Context, r existing.Conversion) model.Phrase
 // one comes last, because the job is accepted once that has the types, and readers take them from the first one.
 func (c *Choice) oneToConvert(types []string) (*part, []string) {
 	for _, p := range slices.Backward(c.parts) {
-		var own []string
-		needsOne := false
-		for i, option := range coltype.ParseAll(types, coltype.Given) {
-			if n := p.Column(option.Column); n != nil {
-				own, needsOne = append(own, types[i]), needsOne || contract.TypeName(n) != option.Type
-			}
-		}
-		if needsOne && len(p.files) > 0 {
-			return p, own
+		if lacksType(p, types) && len(p.files) > 0 {
+			return p, typesFor(p, types)
 		}
 	}
 	return c.parts[0], types

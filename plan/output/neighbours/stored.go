@@ -39,6 +39,8 @@ type batch struct {
 	columns map[string]bool
 	// typed are the leaves with values of another type than text, by their paths.
 	typed map[string]bool
+	// needed is the result of neededValues.
+	needed map[string]bool
 }
 
 // Choose returns the neighbours of a job that reads an input. Without an input it expects the columns of the nearest one.
@@ -173,7 +175,7 @@ func lowered(names []string) map[string]bool { return lists.Set(lists.Of(names, 
 
 // batchOf returns the columns that a job writes for an input.
 func batchOf(job *compiled.Job, in *footers.Input) batch {
-	b := batch{typed: map[string]bool{}}
+	b := batch{typed: map[string]bool{}, needed: neededValues(job, in)}
 	var names, blank []string
 	if in.IsText() {
 		blank = slices.Concat(in.Records.Blank, in.Records.Sample.BlankFields)
@@ -207,7 +209,9 @@ func batchOf(job *compiled.Job, in *footers.Input) batch {
 }
 
 // ReadsLike reports whether text is read in the same way with two choices.
-func (c *Choice) ReadsLike(other *Choice) bool { return slices.Equal(c.parts, other.parts) }
+func (c *Choice) ReadsLike(other *Choice) bool {
+	return slices.Equal(c.parts, other.parts) && slices.Equal(c.unlent(), other.unlent())
+}
 
 // Lends reports whether the neighbours can determine the columns of the job. They do not for rows that are stored next to
 // them already, because that is how a user changes one neighbour after the other.
@@ -222,7 +226,7 @@ func (c *Choice) Stored(ctx context.Context) (*existing.DataSet, error) {
 	if len(c.parts) == 0 {
 		return nil, nil
 	}
-	n := &existing.Neighbours{Repair: c.repair, OnlyTypes: !c.parts[0].isDay,
+	n := &existing.Neighbours{Repair: c.repair, OnlyTypes: !c.parts[0].isDay, Unlent: c.unlent(),
 		InPath: lists.Of(c.set.levels, func(l level) string { return l.column })}
 	n.Having = func(column schema.Node) string {
 		return c.parts[max(0, slices.IndexFunc(c.parts, func(p *part) bool {

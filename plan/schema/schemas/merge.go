@@ -108,7 +108,8 @@ func (m *merger) checkSameColumns(parts []unify.Input) error {
 		if err := m.in.CheckBounds(m.Job, m.order, merged.Schema, m.cannotHold); err != nil {
 			return err
 		}
-		return m.schemasDiffer(m.order[0], m.order[i+1], diff, "use --merge-schema to combine them")
+		return m.schemasDiffer(m.order[0], m.order[i+1], diff,
+			model.Phrase{Text: "use --merge-schema to combine them"})
 	}
 	return nil
 }
@@ -133,26 +134,29 @@ func (m *merger) cannotMerge(parts []unify.Input, at int, err error) error {
 			break
 		}
 	}
-	hint := "no type can store the values of both: convert one of the files"
+	const problem = "no type can store the values of both: "
+	hint := model.Phrase{Text: problem + "convert one of the files"}
 	if diff, ok := errors.AsType[*parquet.Mismatch](err); ok {
 		column := contract.TopColumn(parts[at].Schema, diff.Column)
-		if option := m.textOption(column, parts[other].Schema, parts[at].Schema); option != "" {
-			hint += ", or make it text " + option
+		if option := m.textOption(column, parts[other].Schema, parts[at].Schema); option.Command != "" {
+			hint = model.Phrasef(problem+"make it text %s", option)
+		} else if option.Text != "" {
+			hint = model.Phrasef("%s, or make it text %s", hint, option)
 		}
 		if m.Purpose == ForQuery {
-			hint += ", or " + separateInputs
+			hint.Text += ", or " + separateInputs
 		} else if !slices.Contains(m.Job.Select, column) {
-			hint += fmt.Sprintf(", or leave %q out with --select", column)
+			hint.Text += fmt.Sprintf(", or leave %q out with --select", column)
 		}
 	}
 	return m.schemasDiffer(m.order[other], m.order[at], err, hint)
 }
 
-// textOption returns how to make a column text which has different types in two schemas, or "".
-func (m *merger) textOption(column string, a, b *schema.Schema) string {
+// textOption returns how to make a column text which has different types in two schemas, or nothing.
+func (m *merger) textOption(column string, a, b *schema.Schema) (none model.Phrase) {
 	i, k := parquet.FieldIndex(a.Root(), column), parquet.FieldIndex(b.Root(), column)
 	if i < 0 || k < 0 || m.Job.InPlace() {
-		return ""
+		return none
 	}
 	option, _ := contract.TextOption(a.Root().Field(i), b.Root().Field(k))
 	var stored schema.Node
@@ -161,22 +165,22 @@ func (m *merger) textOption(column string, a, b *schema.Schema) string {
 	}
 	switch {
 	case option == "":
-		return ""
+		return none
 	case stored == nil:
 	case m.Dataset.Contract().Widens:
 		option = m.Contract().WithWiden(option)
 	case m.Repair != nil && stored.Type() != schema.Group && contract.TypeName(stored) != "string":
 		// The option alone would win, and readers would take this day for numbers.
-		return "in all days: " + m.Repair(coltype.Text(column, "string")) + ", and then this job needs " + option
+		return model.Phrasef("in all days: %s, and then this job needs %s", m.Repair(coltype.Text(column, "string")), option)
 	}
-	return "with " + option
+	return model.Phrase{Text: "with " + option}
 }
 
 // ErrDiffer is the cause of the failure of a job whose files have different schemas.
 var ErrDiffer = errors.New("the input's files have different schemas")
 
 // schemasDiffer returns an error that names the first files of two kinds with different schemas.
-func (m *merger) schemasDiffer(a, b int, err error, hint string) error {
+func (m *merger) schemasDiffer(a, b int, err error, hint model.Phrase) error {
 	var diff *parquet.Mismatch
 	if !errors.As(err, &diff) {
 		return err

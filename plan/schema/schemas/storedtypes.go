@@ -11,9 +11,9 @@ import (
 // same advice for a value that does not fit.
 type StoredTypes struct {
 	// Of is model.JobConf.TypesOf. The other fields have the same names there.
-	Of, Widen  string
-	NewColumns []string
-	Lent       bool
+	Of, Widen, WidenCommand string
+	NewColumns              []string
+	Lent                    bool
 }
 
 // StoredTypes returns the zero value if only the input determines its types.
@@ -25,8 +25,8 @@ func (s *Schema) StoredTypes(job *compiled.Job) (t StoredTypes) {
 		t = StoredTypes{Of: d.Dir, Widen: WidenAdvice(job), NewColumns: s.newColumns(d)}
 	}
 	if d := s.Dataset; d.IsLent() && !d.Text() {
-		t.Of, t.Widen = d.Dir, d.Neighbours.Advice
-		t.Lent = true
+		t.Of, t.Widen = d.Dir, d.Neighbours.Advice.Text
+		t.Lent, t.WidenCommand = true, d.Neighbours.Advice.Command
 		if s.Input.IsText() { // the job begins again for a value that does not fit, and its plan names the repair
 			t.NewColumns = parquet.ColumnNames(s.Input.Records.Lane.Parquet)
 		}

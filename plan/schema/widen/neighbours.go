@@ -46,14 +46,14 @@ func (w *widening) fitNeighbours(ctx context.Context) (*schema.Schema, model.Not
 	// Only the tasks see the values of a query, and those of rows that arrive.
 	if _, types := w.changes(stored, w.own.ToAdd.Schema); err == nil && len(types) > 0 && w.own.Input.Rows == 0 {
 		advised, n := *stored, *stored.Neighbours
-		n.Advice = contract.AfterRepair(n.Repair(ctx, existing.Conversion{Types: types})).Text
+		n.Advice = contract.AfterRepair(n.Repair(ctx, existing.Conversion{Types: types}))
 		advised.Neighbours = &n
 		w.Dataset = &advised
 	}
 	return fitted, notes, err
 }
 
-// otherWay returns the end of the advice on some changes, if the user may prefer to give the job the stored types.
+// otherWay returns the end of the advice on some changes, if the user may prefer to give the job a type.
 func (w *widening) otherWay(changes []contract.Change) string {
 	all := func(is func(contract.Change) bool) bool { return len(lists.Filter(changes, is)) == len(changes) }
 	hasNanoseconds := func(n schema.Node) bool { return strings.Contains(contract.TypeName(n), "(9)") }
@@ -63,6 +63,11 @@ func (w *widening) otherWay(changes []contract.Change) string {
 		return ", or store text with " + typeOptions(changes, false)
 	case all(func(c contract.Change) bool { return !c.Blank && hasNanoseconds(c.Own) && !hasNanoseconds(c.Stored) }):
 		return "; Spark cannot read nanoseconds, which " + typeOptions(changes, true) + " drops"
+	case w.Dataset.LendsOnlyTypes():
+		own := lists.Of(changes, func(c contract.Change) string {
+			return "--type " + quote.Word(coltype.Text(c.Own.Name(), contract.TypeName(c.Own)))
+		})
+		return "; if this is another table, add " + strings.Join(own, " ") + " instead"
 	}
 	return ""
 }
