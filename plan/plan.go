@@ -9,7 +9,7 @@
 //	query        binds the queries of a job that has some. Each input gets a survey, and so does the result.
 //	             With --new, one input has only its new files, and the result takes over their read list.
 //	             If its options need the whole result, the job only stages that (staging.go). A second job
-//	             takes all steps again, with those files as its input (staged.go).
+//	             takes all steps again, with those files as its input (staged.go). A late file can need a third (late.go).
 //	rowchange    finds the rows that a key or a delete leaves out or removes.
 //	tasks        divides the work, for the memory and the slots that there are.
 //	claim.go     claims and lists the output, guards it (output/guard), decides what goes (output/replace), and
@@ -284,6 +284,9 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history, s
 	}
 	if p.Changes, err = rowchange.Search(ctx, fsys, p.Survey, r.Search); err != nil {
 		return nil, err
+	}
+	if later, err := r.stageLater(ctx, p); later != nil || err != nil {
+		return later, err
 	}
 	if p.Tasks, err = r.tasks(ctx, p); err != nil {
 		return nil, err

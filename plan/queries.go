@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/newfiles"
 	"github.com/sluice-engine/sluice/plan/output/guard"
 	"github.com/sluice-engine/sluice/plan/output/refill"
 	"github.com/sluice-engine/sluice/plan/query/stages"
@@ -18,6 +19,12 @@ import (
 // bindQueries surveys the inputs and the result of a job with queries. DuckDB binds them to files without rows in dir.
 func (r *Request) bindQueries(ctx context.Context, fsys vfs.FS, dir string, job compiled.Job,
 	key refill.Key) (*stages.Queries, error) {
+	return r.bindQueriesTo(ctx, fsys, dir, job, key, nil)
+}
+
+// bindQueriesTo is bindQueries with stages.Config.Later.
+func (r *Request) bindQueriesTo(ctx context.Context, fsys vfs.FS, dir string, job compiled.Job, key refill.Key,
+	later *newfiles.Later) (*stages.Queries, error) {
 	taskSize, err := testTaskSize()
 	if err != nil {
 		return nil, err
@@ -34,11 +41,12 @@ func (r *Request) bindQueries(ctx context.Context, fsys vfs.FS, dir string, job 
 	if r.Cluster {
 		threads = r.ClusterThreads
 	}
-	alwaysStaged := r.Memory > 0 && r.Execution == model.ExecutionStaged
+	// A job that continues a staged result is not repeated if a single task runs out of memory.
+	alwaysStaged := (r.Memory > 0 && r.Execution == model.ExecutionStaged) || later != nil
 	q, err := stages.Look(ctx, stages.Config{
 		FS: fsys, DuckDB: db, TempDir: dir, Threads: max(threads, r.Slots), Memory: r.Memory, SlotMemory: r.SlotMemory,
 		Divide: alwaysStaged || taskSize > 0 || job.Outgrown, TaskBytes: int64(taskSize),
-		Now: time.Now().UTC(),
+		Now: time.Now().UTC(), Later: later,
 	}, job)
 	if errors.Is(err, stages.ErrOtherList) {
 		return nil, errOutdated

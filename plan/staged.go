@@ -32,18 +32,17 @@ const maxHandover = 1 << 30
 
 // surveyStaged sets the survey of a draft whose input is Request.Result.
 func (r *Request) surveyStaged(ctx context.Context, p *Plan, before history) error {
-	files := smallfile.Store{FS: r.FS, Buckets: r.Stores}
-	text, _, err := files.Read(ctx, handoverPath(r.Result), maxHandover)
-	if errors.Is(err, fs.ErrNotExist) {
-		return lostResult()
-	}
-	if p.handover = new(handover); err == nil {
-		err = json.Unmarshal(text, p.handover)
+	result := r.Result
+	h, err := r.readHandover(ctx, result)
+	if err == nil && h.For != nil {
+		result = h.For
+		h, err = r.readHandover(ctx, result)
 	}
 	if err != nil {
-		return model.AsFailure(err, model.ReasonIO)
+		return err
 	}
-	job := p.given.FromStaged(r.Result.RowsDir(), p.handover.AsText)
+	p.handover = h
+	job := p.given.FromStaged(result.RowsDir(), p.handover.AsText)
 	job.CSVCells = p.handover.CSVCells
 	out, err := output.Resolve(ctx, p.fs, job)
 	if err != nil {
@@ -54,7 +53,7 @@ func (r *Request) surveyStaged(ctx context.Context, p *Plan, before history) err
 	case err != nil || s.Nothing != "":
 		p.Survey = s
 		return err
-	case stagedRows(s) != r.Result.Rows:
+	case stagedRows(s) != result.Rows:
 		return lostResult()
 	}
 	if s, err = s.WithSpelledDirectories(p.handover.Spelled).WithCopiedTypes(p.handover.CopiedTypes); err != nil {
@@ -68,8 +67,29 @@ func (r *Request) surveyStaged(ctx context.Context, p *Plan, before history) err
 	if err := p.handover.continueList(s, before); err != nil {
 		return err
 	}
+	if result != r.Result {
+		if s, err = p.withLaterResult(ctx, s, job, out); err != nil {
+			return err
+		}
+	}
 	p.Survey, err = before.key.Restrict(s)
 	return err
+}
+
+func (r *Request) readHandover(ctx context.Context, result *layout.StagedResult) (*handover, error) {
+	files := smallfile.Store{FS: r.FS, Buckets: r.Stores}
+	text, _, err := files.Read(ctx, handoverPath(result), maxHandover)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, lostResult()
+	}
+	h := new(handover)
+	if err == nil {
+		err = json.Unmarshal(text, h)
+	}
+	if err != nil {
+		return nil, model.AsFailure(err, model.ReasonIO)
+	}
+	return h, nil
 }
 
 // stagedRows counts the rows of the files that a survey does not take from the output.

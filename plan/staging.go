@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/landing"
+	"github.com/sluice-engine/sluice/plan/input/newfiles"
 	"github.com/sluice-engine/sluice/plan/query/stages"
 	"github.com/sluice-engine/sluice/plan/rowchange"
 	"github.com/sluice-engine/sluice/storage"
@@ -26,6 +27,10 @@ type handover struct {
 	Seen string `json:"seen,omitempty"`
 	// List is set if the queries read only new files.
 	List *landing.Pending `json:"list,omitempty"`
+	// Later is set if some of these come late.
+	Later *newfiles.Later `json:"later,omitempty"`
+	// For is set if the result is that for Later, and only serves to check another one. No other field counts then.
+	For *layout.StagedResult `json:"for,omitempty"`
 }
 
 // handoverPath has an underscore, so that a job which reads the directory above ignores the file.
@@ -43,6 +48,19 @@ func (r *Request) draftStaging(ctx context.Context, writing *Plan, before histor
 	if err := r.foresee(ctx, writing, before); err != nil || writing.Tasks.Nothing != "" {
 		return writing, writing.queries.Reworded(err)
 	}
+	p, err := r.stage(ctx, writing)
+	if err != nil {
+		return nil, err
+	}
+	p.handover.Seen, p.handover.Later = seen, writing.queries.Later()
+	if writing.Landing != nil {
+		p.handover.List, err = writing.Landing.Pending(r.ID, r.UUID)
+	}
+	return p, err
+}
+
+// stage returns the draft that writes the result of the queries of another draft to temporary files.
+func (r *Request) stage(ctx context.Context, writing *Plan) (*Plan, error) {
 	result, err := r.placeOfResult(writing)
 	if err != nil {
 		return nil, err
@@ -53,17 +71,14 @@ func (r *Request) draftStaging(ctx context.Context, writing *Plan, before histor
 	}
 	q.Result = r.withRowGroups(q.Result)
 	p := &Plan{request: r, given: writing.given.Staging(result.RowsDir()), fs: writing.fs, queries: q, writing: writing,
-		handover: &handover{Passed: passed, Seen: seen}}
+		handover: &handover{Passed: passed}}
 	// The notes about the columns of the result come from the job that writes them.
 	p.Survey, p.Changes, q.Result.Notes = q.Result, &rowchange.Result{}, nil
 	if p.Tasks, err = r.tasks(ctx, p); err != nil {
 		return nil, err
 	}
 	p.Tasks.Staging, p.Tasks.Options = result, p.given.ForTasks()
-	if writing.Landing != nil {
-		p.handover.List, err = writing.Landing.Pending(r.ID, r.UUID)
-	}
-	return p, err
+	return p, nil
 }
 
 // foresee completes the draft of the job that writes the output as a dry run. So the queries do not run for an output

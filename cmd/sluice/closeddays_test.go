@@ -109,3 +109,120 @@ func TestComputedConditionsExcludeDirectories(t *testing.T) {
 		s.wantMartIDs("1", "2")
 	}
 }
+
+// Days before and after every run of the tests, so that the clock cannot change their results.
+const pastDay, openDay = "2020-07-01", "2999-07-02"
+
+func (s *scene) pastAndOpenDay() {
+	s.write("zone/dt="+pastDay+"/a.csv", "id,day\n1,"+pastDay+"\n")
+	s.write("zone/dt="+openDay+"/a.csv", "id,day\n2,"+openDay+"\n")
+}
+
+func TestTheClockMayExcludeDirectories(t *testing.T) {
+	for _, options := range []string{
+		`--where "dt < current_date"`, `--where "id > 0 and dt < now() - interval '1 day'" --format delta`,
+		`--where "dt < current_date" --hive-types dt=string`, `--select 'id, dt as d' --where "d < current_date"`,
+	} {
+		s := newScene(t, "", "")
+		s.pastAndOpenDay()
+		job := "repartition zone --out mart --new --settle 0s "
+		s.wantSaid(s.must(job+options), "1 file stays new", true)
+		s.must(job + options)
+		s.wantMartIDs("1")
+		s.must(job + strings.NewReplacer("current_date", "current_date + interval '2000 years'", "- interval '1 day'",
+			"+ interval '2000 years'").Replace(options))
+		s.wantMartIDs("1", "2")
+	}
+}
+
+func TestTheClockMayNotDropRowsOfNewFiles(t *testing.T) {
+	testpart.Only(t, "gate")
+	const query = `query "%s" --input t=zone`
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.pastAndOpenDay()
+	for _, job := range []string{
+		`repartition zone --where "day < current_date"`,
+		`repartition zone --where "dt < current_date or id > 5"`,
+		`repartition zone --where "dt < current_date" --prefer file`,
+		fmt.Sprintf(query, "select id from t where day < current_date"),
+		fmt.Sprintf(query, "select id from t where dt < today() or id > 5"),
+		fmt.Sprintf(query, "select id from (select id, day < now() as closed from t) where closed"),
+		fmt.Sprintf(query, "with p as (select current_date as d) select id from t join p on day < d"),
+		fmt.Sprintf(query, "select id from t where day < (select current_date)"),
+	} {
+		s.refused(job+" --out mart --new --settle 0s", exitUsage, "the current time", "when you read the output")
+	}
+	s.write("dotted/dt=01.07.2020/a.csv", "id\n1\n")
+	s.refused(`repartition dotted --where "dt < current_date" --out mart --new --settle 0s`, exitUsage, "01.07.2020")
+	s.write("zone/stray.csv", "id,day,dt\n3,"+openDay+","+openDay+"\n")
+	s.refused(`repartition zone --where "dt < current_date" --merge-schema --out mart --new --settle 0s`, exitUsage,
+		"stray.csv")
+}
+
+func TestOrdinaryQueriesOnNewFilesMayReadTheClock(t *testing.T) {
+	testpart.Only(t, "gate")
+	for sql, ids := range map[string][]string{
+		"select id, current_date as loaded from t join l using (id) where day > '2021-01-01'":           {"2"},
+		"select id from t join l using (id) where day > now() - interval 30 days":                       {"2"},
+		"select id from t where id in (select id from l where since < current_date)":                    {"1", "2"},
+		"select t.id from t join l on t.id = l.id and day between since and coalesce(until, today())":   {"1"},
+		"select t.id from t left join l on t.id = l.id and day < current_date where dt >= '2020-01-01'": {"1", "2"},
+	} {
+		s := newScene(t, "", duckdbtest.Program(t).Path)
+		s.pastAndOpenDay()
+		s.write("l.csv", "id,since,until\n1,2019-01-01,\n2,2019-01-01,2019-02-01\n")
+		s.must(`query "` + sql + `" --input t=zone --input l=l.csv --out mart --new --settle 0s`)
+		s.wantMartIDs(ids...)
+	}
+}
+
+func TestALookupTableClosesDays(t *testing.T) {
+	testpart.Only(t, "e2e")
+	for _, sql := range []string{
+		"select id from t where id > 0 and dt <= (select max(d) from closed)",
+		"select id from t e where e.dt in (select d from closed)",
+		"with last as (select max(d) as d from closed) select id from (from t where dt <= (from last))",
+		"select id from t where exists (from closed where d = dt)",
+		"select id from t join closed on dt = d",
+		"select id from t, (select max(d) as d from closed) where dt <= d",
+	} {
+		s := newScene(t, "", duckdbtest.Program(t).Path)
+		s.pastAndOpenDay()
+		job := `query "` + sql + `" --input t=zone --input closed=closed.csv --out mart --new --settle 0s`
+		s.write("closed.csv", "d\n"+pastDay+"\n")
+		s.wantSaid(s.must(job), "1 file stays new", true)
+		s.must(job)
+		s.wantMartIDs("1")
+		s.write("closed.csv", "d\n"+pastDay+"\n"+openDay+"\n")
+		s.must(job)
+		s.wantMartIDs("1", "2")
+	}
+}
+
+func TestALaterStageClosesDays(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.pastAndOpenDay()
+	for _, night := range []struct {
+		last string
+		ids  []string
+	}{{pastDay, []string{"1"}}, {openDay, []string{"1", "2"}}} {
+		s.write("job.yaml", `{new: true, settle: 0s, out: mart, inputs: {t: zone}, stages: [
+  {name: renamed, sql: "select id, dt as d from t"},
+  {name: closed, sql: "select id from renamed where d <= '`+night.last+`'"}]}`)
+		s.must("run -f job.yaml")
+		s.wantMartIDs(night.ids...)
+	}
+}
+
+func TestAConditionOnDirectoriesThatCannotBeDecidedIsRefused(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.pastAndOpenDay()
+	s.write("closed.csv", "d\n"+pastDay+"\n")
+	const rest = ` <= (select max(d) from closed)" --input t=zone --input closed=closed.csv --out mart --new --settle 0s`
+	s.refused(`query "select id from (select id, dt + 1 as next from t) where next - 1`+rest, exitUsage,
+		"in the WHERE of the SELECT that reads t")
+	s.wantSaid(s.must(`query "select id from t where dt`+rest), "1 file stays new", true)
+	s.wantMartIDs("1")
+}

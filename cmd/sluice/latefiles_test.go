@@ -1,8 +1,10 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
@@ -44,5 +46,55 @@ func TestALateInsertPassesAFileThatCannotBeCompared(t *testing.T) {
 	s.must(job + " --select '*, key as id'")
 	s.write("zone/2.csv", feedHeader+"I,2,1,Linz\n")
 	s.wantSaid(s.must(job), "cannot be compared", true)
+	s.wantMart("1,Graz", "2,Linz")
+}
+
+// lateQuery computes the key, the version and the mark, so that only its result shows them.
+const lateQuery = `query "select upper(o) as Op, k + 1 as id, n * 2 as v, city from t" --input t=zone` +
+	" --new --settle 0s" + applyFeed
+
+const lateHeader = "o,k,n,city\n"
+
+func TestALateFileOfAQueryBringsNoDeletedRowBack(t *testing.T) {
+	testpart.Only(t, "gate")
+	for _, options := range []string{"", " --format delta"} {
+		s := newScene(t, "", duckdbtest.Program(t).Path)
+		s.write("zone/1.csv", lateHeader+"i,0,1,Graz\ni,1,1,Linz\ni,2,1,Enns\ni,3,1,Ried\n")
+		s.write("zone/10.csv", lateHeader+"d,0,3,\nd,1,2,\nd,2,2,\nu,3,3,Melk\ni,8,1,Imst\n")
+		s.must(lateQuery + options)
+		s.must("delete mart --where 'id = 9'") // the later file is not applied again
+		// The delete of the first row is newer, that of the second has the same version, and that of the third is older.
+		s.write("zone/9.csv", lateHeader+"u,0,2,Wels\nu,1,2,Wels\ni,2,3,Wels\nu,3,2,Wels\ni,5,1,Wels\n")
+		r := s.receipt(lateQuery + options)
+		if r.FilesIn != 1 || r.Changes.Inserted != 2 || r.Changes.Superseded != 3 {
+			t.Errorf("got %d files and %+v, want 1 file, 2 inserted rows and 3 outdated ones", r.FilesIn, r.Changes)
+		}
+		s.wantMart("3,Wels", "4,Melk", "6,Wels")
+		s.wantSaid(s.must(lateQuery+options), "no new files", true)
+		s.wantNoStagedResult()
+	}
+}
+
+func TestAQueryStopsIfALateRowMayTieWithItsDelete(t *testing.T) {
+	testpart.Only(t, "e2e")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("zone/1.csv", lateHeader+"i,0,1,Graz\ni,1,1,Linz\ni,2,1,Enns\n")
+	s.write("zone/5.csv", lateHeader+"d,0,2,\nd,1,2,\n")
+	s.must(lateQuery)
+	s.write("zone/4.csv", lateHeader+"u,0,2,Wels\n")
+	s.write("zone/6.csv", lateHeader+"i,1,2,Melk\n")
+	s.refused(lateQuery, exitUsage, "4.csv comes late", "--exclude")
+	s.must(lateQuery + " --exclude 6.csv")
+	s.must(lateQuery)
+	s.wantMart("2,Melk", "3,Enns")
+}
+
+func TestALateInsertOfAQueryPassesAFileThatCannotBeCompared(t *testing.T) {
+	testpart.Only(t, "e2e")
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	s.write("zone/3.csv", "o,key,n,city\ni,0,1,Graz\n")
+	s.must(strings.Replace(lateQuery, "k + 1", "key + 1", 1))
+	s.write("zone/2.csv", lateHeader+"i,1,1,Linz\n")
+	s.wantSaid(s.must(lateQuery), "cannot be compared", true)
 	s.wantMart("1,Graz", "2,Linz")
 }

@@ -16,6 +16,7 @@ import (
 //
 // The cleanup of the first job removes the directory, so it waits until the follow-up has ended, in whatever way. If
 // that job is planned again, its own follow-up runs the queries again: another writer may have changed what they read.
+// A follow-up can stage a further result, and leave the writing to a third job.
 
 // awaitsWriter reports whether the next step of a job must wait for the job that writes its staged result. It submits
 // that job when the result is complete.
@@ -46,7 +47,7 @@ func (c *Core) StagedConfs(id model.JobID) (confs []model.JobConf) {
 // of the queries.
 func (c *Core) addQueries(j *job, r *model.Receipt) {
 	q := c.jobs[j.Continues].makeReceipt(c.now, r.State, nil)
-	r.Started, r.Nothing = q.Started, j.Result.Reword(r.Nothing)
+	r.Started, r.Nothing = q.Started, c.reword(j, r.Nothing)
 	r.FilesIn, r.BytesIn = q.FilesIn, q.BytesIn
 	r.RowsIn, r.Filtered = q.RowsIn, q.Filtered
 	r.Deleted = q.Deleted
@@ -61,12 +62,20 @@ func (c *Core) addQueries(j *job, r *model.Receipt) {
 	r.Fetch.Refetches += q.Fetch.Refetches
 	r.Store.Add(q.Store)
 	own := lists.Of(r.AllNotes(), func(n model.Note) model.Note {
-		n.Text = j.Result.Reword(n.Text)
+		n.Text = c.reword(j, n.Text)
 		return n
 	})
 	r.SetNotes(model.ShortNotes(slices.Concat(lists.Without(q.AllNotes(), own), own)))
 	if r.Failure != nil {
 		r.Failure = new(*r.Failure)
-		r.Failure.Message = j.Result.Reword(r.Failure.Message)
+		r.Failure.Message = c.reword(j, r.Failure.Message)
 	}
+}
+
+// reword returns a message of a job without the paths of the results that the jobs before it have staged.
+func (c *Core) reword(j *job, message string) string {
+	for ; j != nil && j.Result != nil; j = c.jobs[j.Continues] {
+		message = j.Result.Reword(message)
+	}
+	return message
 }

@@ -30,12 +30,14 @@ func At(spec model.JobSpec, now time.Time) (Job, error) {
 	if err := errors.Join(errWhere, errReplaced, checkDeleteWhere(spec.DeleteWhere)); err != nil {
 		return Job{}, err
 	}
-	if spec.New && where != spec.Where {
-		return Job{}, model.Failf(model.ReasonUser, "where: --new reads each file once, so its rows must not depend on "+
-			"the time of the job: write a date in place of now() or current_date")
+	moves := where != spec.Where
+	if spec.Again && moves {
+		return Job{}, model.Failf(model.ReasonUser, "where: --again can take several jobs, so its partitions must not "+
+			"depend on the time of the job: write a date in place of now() or current_date")
 	}
 	spec.Where, spec.ReplaceWhere = where, replaced
 	job := compile(spec)
+	job.WhereMoves = moves
 	if !job.InPlace() { // such a job uses its names to choose its files, before any step knows their columns
 		job.respell()
 	}

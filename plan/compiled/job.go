@@ -25,6 +25,8 @@ type Job struct {
 	respelled []respelling
 	// InputName is set if the job reads one of several inputs of a query.
 	InputName string
+	// WhereMoves states that Where has the time of the job, so that it selects other rows tomorrow.
+	WhereMoves bool
 }
 
 // Origin is where the rows of a job come from.

@@ -14,7 +14,7 @@ func (j *Job) compiled(spec model.JobSpec) Job {
 	next := compileWith(spec, j.Types)
 	next.respelled, next.schemaFiles = j.respelled, j.schemaFiles
 	next.Result, next.InputName = j.Result, j.InputName
-	next.File = j.File
+	next.File, next.WhereMoves = j.File, j.WhereMoves
 	return next
 }
 

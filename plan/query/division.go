@@ -18,7 +18,7 @@ func (a *analysis) division() (*Division, error) {
 	d.Sources = originsOf(a.unchanged.bound, len(d.Result), true)
 	d.traceCopies()
 	if slices.ContainsFunc(slices.Concat(tables.reads, tables.unread), func(r *read) bool { return a.isFed(r.table.Name) }) {
-		d.NotByRow = a.notByRow()
+		d.NotByRow, d.Conditions = a.notByRow(), a.conditionsOf(a.unchanged.bound)
 	}
 	if a.oneTaskReason != "" {
 		return a.undivided(d, tables, a.oneTaskReason)

@@ -38,6 +38,10 @@ type tracer struct {
 	visit func(o *operator, in [][]Origins)
 	// compute, if it is set, returns the origins of an expression that copies no value.
 	compute func(e *expression, in []Origins) Origins
+	// depends, if it is set, returns the origins of every expression, and mark those of the column that a join adds for
+	// IN or EXISTS.
+	depends func(e *expression, in []Origins) Origins
+	mark    func(o *operator, in [][]Origins) Origins
 }
 
 // originsOf returns the origins of each column of a plan that is not optimized; nil if they are not known.
@@ -133,7 +137,9 @@ func (t *tracer) joined(o *operator, kind joinType, in [][]Origins) (columns []O
 	if kind.output[1] {
 		columns = append(columns, t.orNull(pick(in[1], o.join.RightProjectionMap), kind.nulls[1])...)
 	}
-	if kind.mark {
+	if kind.mark && t.mark != nil {
+		columns = append(columns, t.mark(o, in))
+	} else if kind.mark {
 		columns = append(columns, nil)
 	}
 	return columns
@@ -160,6 +166,9 @@ func (t *tracer) originsOfAll(list []expression, in []Origins) []Origins {
 }
 
 func (t *tracer) originsOfExpression(e *expression, in []Origins) (found Origins) {
+	if t.depends != nil {
+		return t.depends(e, in)
+	}
 	if t.exact {
 		return t.copied(e, in)
 	}

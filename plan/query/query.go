@@ -74,6 +74,8 @@ type Division struct {
 	// NotByRow is the reason why the query may not treat each row of Options.Fed alone, as a clause such as "it has
 	// DISTINCT". If it is empty, the results for any parts of these rows are together the result for all.
 	NotByRow string
+	// Conditions are those by which it drops such rows.
+	Conditions []Condition
 	// Query is the whole query for one task that reads all tables, also if the query can be divided.
 	Query string
 	// Task is the statement for each of several tasks. It is empty if the query cannot be divided. Its columns are those

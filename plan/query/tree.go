@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -280,6 +281,7 @@ func (q queryNode) from() tableRef          { return objectAt(q, "from_table") }
 func (q queryNode) hasSample() bool         { return q["sample"] != nil }
 func (q queryNode) groups() []expr          { return listAt[expr](q, "group_expressions") }
 func (q queryNode) groupsByAll() bool       { return q["aggregate_handling"] == "FORCE_AGGREGATES" }
+func (q queryNode) where() expr             { return objectAt(q, "where_clause") }
 func (q queryNode) having() expr            { return objectAt(q, "having") }
 func (q queryNode) qualify() expr           { return objectAt(q, "qualify") }
 func (q queryNode) modifiers() []modifier   { return listAt[modifier](q, "modifiers") }
@@ -316,6 +318,21 @@ func (q queryNode) dropWhere()                         { q["where_clause"] = nil
 func (q queryNode) setFrom(table string) {
 	q["from_table"] = object{"type": "BASE_TABLE", "alias": "", "sample": nil, "catalog_name": "", "schema_name": "",
 		"table_name": table, "column_name_alias": []any{}, "qualified_name": qualifiedName(table)}
+}
+
+// setSource makes an item the FROM of the query.
+func (q queryNode) setSource(from tableRef) { q["from_table"] = object(from) }
+
+// setWhere makes the query demand all of some conditions.
+func (q queryNode) setWhere(all []expr) {
+	switch len(all) {
+	case 0:
+		q.dropWhere()
+	case 1:
+		q["where_clause"] = object(all[0])
+	default:
+		q["where_clause"] = object{"class": "CONJUNCTION", "type": "CONJUNCTION_AND", "alias": "", "children": jsonList(all)}
+	}
 }
 
 func qualifiedName(name string) object { return object{"path": []any{name}} }
@@ -389,6 +406,15 @@ func (t tableRef) subquery() queryNode { return objectAt(objectAt(t, "subquery")
 func (t tableRef) lowerName() (name string, ok bool) {
 	name, ok = t["table_name"].(string)
 	return strings.ToLower(name), ok
+}
+
+func (t tableRef) isNatural() bool      { return t["ref_type"] == "NATURAL" }
+func (t tableRef) renamesColumns() bool { return len(valuesAt(t, "column_name_alias")) > 0 }
+
+// readInstead makes a reference to a table read another one under the same name.
+func (t tableRef) readInstead(table string) {
+	t["alias"] = cmp.Or(t.alias(), textAt(t, "table_name"))
+	t["table_name"], t["qualified_name"] = table, qualifiedName(table)
 }
 
 // usingColumns returns the lower-case names after the USING of a join.

@@ -21,7 +21,7 @@ func (o *outcome) leaveOutDeleted(ctx context.Context) error {
 	if o.survey.Overtaken.With == nil || o.decided.Counts.Inserted == 0 {
 		return nil
 	}
-	outdated, err := o.findOutdated(ctx)
+	outdated, err := o.findOutdated(ctx, laterWinsTies)
 	if err != nil || len(outdated) == 0 {
 		return err
 	}
@@ -29,24 +29,59 @@ func (o *outcome) leaveOutDeleted(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, rows := range outdated { // the order does not matter
-		rows.AndNot(lostRows(&unstored.New[i]))
-		addLost(&o.decided.New[i], rows)
-		o.result.Rows.Inserted -= int64(rows.GetCardinality())
-		o.result.Rows.Superseded += int64(rows.GetCardinality())
+	numRevived := keepUnstored(outdated, unstored)
+	if overtaken := o.survey.Overtaken; overtaken.Mixed && numRevived > 0 {
+		older, err := o.findOutdated(ctx, newWinsTies)
+		if err != nil {
+			return err
+		}
+		if keepUnstored(older, unstored) < numRevived {
+			return model.Failf(model.ReasonUser, "%s comes late, and a new row has the same version as its delete in a "+
+				"loaded file; the query's result does not show whether that row is late: load the late files first, "+
+				"with --exclude for the other new ones", overtaken.FirstLate)
+		}
 	}
+	for i, rows := range outdated { // the order does not matter
+		addLost(&o.decided.New[i], rows)
+	}
+	o.result.Rows.Inserted -= numRevived
+	o.result.Rows.Superseded += numRevived
 	return nil
 }
 
+// keepUnstored removes the rows from a result of findOutdated that have lost against stored ones, and counts the rest.
+func keepUnstored(outdated map[int]*roaring64.Bitmap, unstored *losers.Result) (left int64) {
+	for i, rows := range outdated {
+		rows.AndNot(lostRows(&unstored.New[i]))
+		left += int64(rows.GetCardinality())
+	}
+	return left
+}
+
+// stagedTies is the place of the later files among those of a staged result, whose names show no order.
+type stagedTies int
+
+const (
+	laterWinsTies stagedTies = 1
+	newWinsTies   stagedTies = -1
+)
+
 // findOutdated returns the rows of the late files that have won their keys, and lose once the later files take part,
 // by the index of their chunk in the input.
-func (o *outcome) findOutdated(ctx context.Context) (outdated map[int]*roaring64.Bitmap, err error) {
-	overtaken := o.survey.Overtaken
+func (o *outcome) findOutdated(ctx context.Context, ties stagedTies) (outdated map[int]*roaring64.Bitmap, err error) {
+	overtaken, key := o.survey.Overtaken, o.key
 	all, err := rowsOf(overtaken.With)
 	if err != nil {
 		return nil, err
 	}
-	together, err := (&outcome{planner: o.planner, key: o.key, input: all}).searchBy(ctx, losers.Newest, all.Chunks)
+	if o.job.IsStaged {
+		place := map[bool]int{true: int(ties)}
+		slices.SortStableFunc(all.Chunks, func(a, b model.SplitChunk) int {
+			return place[overtaken.ReadBefore[a.Path]] - place[overtaken.ReadBefore[b.Path]]
+		})
+		key.Compared = nil // the hashes of the rows would decide
+	}
+	together, err := (&outcome{planner: o.planner, key: key, input: all}).searchBy(ctx, losers.Newest, all.Chunks)
 	if f, ok := errors.AsType[*model.Failure](err); ok && (f.Reason == model.ReasonUser || f.Reason == model.ReasonInput) {
 		o.note(overtaken.WarnOfDeletes()) // a later file was read with other options
 		return nil, nil

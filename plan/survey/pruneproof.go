@@ -77,12 +77,7 @@ func (p *pruning) correct(s *Survey, where string) bool {
 		return false
 	}
 	in, columns, before := p.read, s.Schema.Reading(), len(p.ruledOut)
-	// The values of these columns are computed, so they need not be those of the directories.
-	computed := model.DirectoryColumns(slices.Concat(s.Schema.TimeParts, s.Schema.Derived))
-	names := lists.Filter(lists.Without(e.Columns(), computed), func(name string) bool {
-		_, hasPeriods := textvalue.IsPeriod(in.Metadata.ArrowField(name))
-		return in.InPaths(name) && !hasPeriods && !in.Records.HasPeriods(name)
-	})
+	names := s.ofDirectories(in, e.Columns())
 	// A file in the directory of null keeps the empty texts of its own column, and its deletes must not go unnoticed.
 	readsNull := lists.Filter(names, func(name string) bool {
 		leaf := parquet.LeafIndex(columns, name)
@@ -100,6 +95,16 @@ func (p *pruning) correct(s *Survey, where string) bool {
 		}
 	}
 	return len(p.ruledOut) < before
+}
+
+// ofDirectories returns those of some columns that have the values of the directories of an input.
+func (s *Survey) ofDirectories(in *footers.Input, columns []string) []string {
+	// The values of these columns are computed, so they need not be those of the directories.
+	computed := model.DirectoryColumns(slices.Concat(s.Schema.TimeParts, s.Schema.Derived))
+	return lists.Filter(lists.Without(columns, computed), func(name string) bool {
+		_, hasPeriods := textvalue.IsPeriod(in.Metadata.ArrowField(name))
+		return in.InPaths(name) && !hasPeriods && !in.Records.HasPeriods(name)
+	})
 }
 
 // mayLackColumns reports whether there is a sign that the files which were not opened have further columns, or wider

@@ -3,6 +3,7 @@ package survey
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -16,10 +17,25 @@ import (
 // GuessRuledOut returns the paths of the files whose directories rule out the condition of a job, if the columns have
 // the types that the names suggest.
 func GuessRuledOut(job *compiled.Job, l listing.Listing) map[string]bool {
-	if p := guessPruning(job, job.Where, l.Files); p != nil {
+	if p := guessPruning(job, job.Where, l.Files); p != nil && !misreadsDates(job, l) {
 		return p.ruledOut
 	}
 	return nil
+}
+
+// misreadsDates reports whether the condition of a job compares the clock with directories that are no dates. They must
+// not stay new for ever: the survey refuses the job.
+func misreadsDates(job *compiled.Job, l listing.Listing) bool {
+	paths := listing.RelPaths(l.Files)
+	columns, errColumns := listing.DirectorySchema(paths)
+	where, err := filter.Parse(job.Where)
+	if errColumns != nil || err != nil {
+		return false
+	}
+	return slices.ContainsFunc(where.Timed(), func(part *filter.Expr) bool {
+		bound, err := part.Bind(columns)
+		return err == nil && listing.CheckDates(bound, paths) != nil
+	})
 }
 
 // Needed describes the rows that a job needs of some files.

@@ -99,6 +99,9 @@ func Survey(ctx context.Context, fsys vfs.FS, job compiled.Job, in tableformat.I
 		if err != nil {
 			return nil, err
 		}
+		if q != nil && q.Later != nil {
+			return n.surveyLater(ctx)
+		}
 		certain, err := n.exclude(ctx, &all, sample)
 		if err != nil {
 			return nil, err
@@ -139,6 +142,11 @@ func (n *source) survey(ctx context.Context, all parquet.Listing, to *totable.Ou
 	}
 	if s != nil && q != nil && hasNoRows(s) {
 		s = nil
+	}
+	if s != nil && q == nil {
+		if err := s.CheckMovingWhere(); err != nil {
+			return nil, err
+		}
 	}
 	if s != nil && to == nil && q == nil {
 		g := reading{Options: statedOptions(&n.job)}

@@ -26,6 +26,8 @@ type Query struct {
 	Unfit map[string]error
 	// Needed binds the queries to some of the files, and returns their condition; nil if they can have none.
 	Needed survey.Condition
+	// Later is set if the queries read its files in place of the new ones. The read list then does not change.
+	Later *Later
 }
 
 // openQuery continues what the list has about the queries of earlier jobs. q is nil for a job without queries.
@@ -38,6 +40,9 @@ func (n *source) openQuery(q *Query) (err error) {
 	}
 	n.query = q
 	before := n.run.List.Queries[q.Input]
+	if q.Later != nil {
+		before = q.Later.Feed
+	}
 	n.run.Queries = map[string]readlist.Query{q.Input: before}
 	if q.Request.Feed, err = existing.OfFeed(q.Input, before, &q.Request.Job); err != nil {
 		return fmt.Errorf("read list %s: %w", n.run.Dir, err)

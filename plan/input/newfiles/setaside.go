@@ -50,7 +50,7 @@ type selection struct {
 func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err error) {
 	run := n.run
 	r := n.request()
-	l, err := listing.Place(&r.Job, lists.Of(run.New, func(f landing.File) parquet.Found { return f.Found }))
+	l, err := listing.Place(&r.Job, foundOf(run.New))
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,8 @@ type feed struct {
 	isSample bool
 	// guessed are the values of the option type with which the queries can be bound to the columns that have no type yet.
 	guessed coltype.List
+	// undecided is nil unless the queries were bound to a sample.
+	undecided *undecided
 }
 
 // lookAtFeed binds the queries to the new files. Only then is it known which columns these need, so it starts again
@@ -63,11 +65,14 @@ func lookAtFeed(ctx context.Context, c Config, job compiled.Job, out output.Outp
 // lookAtNewFiles chooses the new files. unfit is that of newfiles.Query.
 func lookAtNewFiles(ctx context.Context, c Config, job compiled.Job, out output.Output,
 	unfit map[string]error) (f *feed, err error) {
-	f = &feed{Query: newfiles.Query{Input: job.NewInput, Stages: job.Stages, Unfit: unfit}}
+	f = &feed{Query: newfiles.Query{Input: job.NewInput, Stages: job.Stages, Unfit: unfit, Later: c.Later}}
 	f.Request = survey.Request{FS: c.FS, Purpose: schemas.ForQuery, QueryForms: formsOf(ctx, c, job, out)}
 	if len(firstNeeds(&job)) > 0 {
 		f.Needed = func(ctx context.Context, sample *survey.Survey, files []parquet.Found) (survey.Needed, error) {
-			return (&feed{Query: f.Query, files: sample, isSample: true}).needed(ctx, c, job, out, files)
+			of := &feed{Query: f.Query, files: sample, isSample: true}
+			n, err := of.needed(ctx, c, job, out, files)
+			f.undecided = of.undecided
+			return n, err
 		}
 	}
 	ofList := survey.Request{FS: c.FS, Job: job.WithoutQueries(), Purpose: schemas.ForQuery}
@@ -157,6 +162,15 @@ func (j *Queries) takeReadList() error {
 	notes, err := j.feed.Remember(&files, j.valuesRead(j.feed.Input))
 	j.Notes = append(j.Notes, notes...)
 	return err
+}
+
+// Later returns the files that were read before, and whose deletes apply to new files that come late; nil if there are
+// none.
+func (j *Queries) Later() *newfiles.Later {
+	if j.feed == nil {
+		return nil
+	}
+	return newfiles.LaterOf(j.feed.files, j.feed.Input)
 }
 
 // valuesRead returns the columns of an input whose values the queries read.

@@ -62,7 +62,7 @@ func (j *Queries) checkNamedColumns(ctx context.Context) error {
 // checkErased refuses the new files of an upsert that lack a column which the queries read, even through a *, and for
 // which earlier files have had values. Their rows would erase what is stored.
 func (j *Queries) checkErased(ctx context.Context, earlier contract.Header) error {
-	if j.job.Rule != compiled.NewestWins {
+	if j.job.Rule != compiled.NewestWins || j.feed.Later != nil {
 		return nil
 	}
 	name := j.job.NewInput

@@ -42,6 +42,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input"
 	"github.com/sluice-engine/sluice/plan/input/footers"
+	"github.com/sluice-engine/sluice/plan/input/newfiles"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/output/guard"
@@ -71,6 +72,8 @@ type Config struct {
 	TaskBytes int64
 	// Now is the time that functions such as now() return.
 	Now time.Time
+	// Later, if set, has the files that a job with --new reads in place of its new ones.
+	Later *newfiles.Later
 
 	reading reading
 }
@@ -99,6 +102,7 @@ type Queries struct {
 	needed   map[string]string // survey.Request.Needed of each input
 	forms    footers.FormsFunc // of the output
 	steps    []*step
+	written  []*step           // the programs as the user has written them; steps can have their parts
 	results  map[string]volume // estimates for the results of steps, by the file with their schema
 	analysed int               // number of programs that were analysed
 	// inputTables are the inputs as the queries see them.
@@ -154,6 +158,12 @@ func Look(ctx context.Context, c Config, job compiled.Job) (*Queries, error) {
 	j, err := lookUntilRight(ctx, c, job, out)
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
+	}
+	if c.Later != nil {
+		return j, nil
+	}
+	if err := j.checkConditions(); err != nil {
+		return nil, err
 	}
 	if !job.StagesResult() { // otherwise its survey has done that
 		if j.Result, err = j.Result.WithComparison(ctx); err != nil {
@@ -377,7 +387,7 @@ func (j *Queries) analyse(ctx context.Context, stage model.StageSpec, tables []q
 	if err != nil {
 		return query.Table{}, err
 	}
-	j.steps = append(j.steps, steps...)
+	j.steps, j.written = append(j.steps, steps...), append(j.written, s)
 	return steps[len(steps)-1].table(), nil
 }
 
