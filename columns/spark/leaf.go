@@ -300,6 +300,10 @@ func int96Micros(b []byte) int64 {
 	return (day-JulianEpoch)*86_400_000_000 + civil.FloorDiv(int64(binary.LittleEndian.Uint64(b)), 1000)
 }
 
+// HasNanoseconds reports whether an INT96 timestamp has digits below a microsecond, which Spark drops. It also accepts
+// a time of day in nanoseconds, with which such a timestamp begins.
+func HasNanoseconds(b []byte) bool { return int64(binary.LittleEndian.Uint64(b))%1000 != 0 }
+
 // floatBits and doubleBits return the same bits for both zeros, and for all NaN, as Spark does before hashing.
 func floatBits(f float32) uint32 {
 	switch {

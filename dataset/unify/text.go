@@ -1,6 +1,7 @@
 package unify
 
 import (
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
@@ -69,6 +70,11 @@ func stampPrinter(t leafType, m moment) converter {
 		value = func(v []byte) int64 { return momentValue(t.physical)(micros(nil, v)) }
 	}
 	return func(dst, v []byte) []byte {
+		if m.int96 && spark.HasNanoseconds(v) { // 64 bits cannot count the nanoseconds of all its years
+			days := int64(binary.LittleEndian.Uint32(v[8:])) - spark.JulianEpoch
+			dst = append(civil.AppendDate(dst, days), 'T')
+			return civil.AppendClock(dst, int64(binary.LittleEndian.Uint64(v)), int64(time.Second))
+		}
 		dst = civil.AppendTimestamp(dst, value(v), int64(time.Second/m.unit), 'T')
 		if m.utc {
 			dst = append(dst, 'Z')

@@ -44,6 +44,8 @@ type dirColumn struct {
 	// emptyIsNull gives an empty text the partition of null. refuseEmpty, if set, returns the error for one.
 	emptyIsNull bool
 	refuseEmpty func() error
+	// refusesNanoseconds is set for INT96, whose names have only microseconds.
+	refusesNanoseconds bool
 
 	limit int               // of names that are stored
 	seen  values            // raw value → number of its directory name
@@ -257,6 +259,9 @@ func (d *dirColumn) valueName(b []byte) (name string, err error) {
 	}
 	if err == nil && len(b) == 0 && d.refuseEmpty != nil {
 		return "", d.refuseEmpty()
+	}
+	if err == nil && d.refusesNanoseconds && spark.HasNanoseconds(b) {
+		return "", nanosecondsRefusal(d.column.Name())
 	}
 	return cmp.Or(d.spelled[name], name), err
 }
