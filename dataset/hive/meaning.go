@@ -2,7 +2,9 @@ package hive
 
 import (
 	"math/big"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,4 +149,27 @@ func spells(leaf *spark.Leaf, text string) bool {
 	}
 	back, err := leaf.AppendString(nil, v)
 	return err == nil && string(back) == text
+}
+
+// OtherSpellings returns the sorted names of the directories in some paths whose values a flat column would give
+// another name.
+func OtherSpellings(relPaths []string, column *schema.PrimitiveNode) (names []string) {
+	seen := map[string]bool{}
+	for _, relPath := range relPaths {
+		for name := range strings.SplitSeq(path.Dir(relPath), "/") {
+			if seen[name] {
+				continue
+			}
+			seen[name] = true
+			of, text, null, ok := ParseDir(name)
+			if !ok || null || of != column.Name() {
+				continue
+			}
+			if own, err := Dir(of, []byte(text), false); err == nil && (own != name || !Spells(column, text)) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
 }

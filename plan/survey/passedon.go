@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/sqltype"
@@ -122,7 +123,23 @@ func (s *Survey) WithCopiedTypes(types []string) (*Survey, error) {
 		f := arrow.Field{Name: option.Column, Type: dt, Nullable: true}
 		next.Schema.CopiedAsText = append(next.Schema.CopiedAsText, f)
 	}
-	return &next, nil
+	return &next, next.noteCopiedTypes()
+}
+
+// noteCopiedTypes corrects the notes on the columns that have cells. Readers of the output infer the types of their
+// values, and not text.
+func (s *Survey) noteCopiedTypes() error {
+	d := s.Schema.Dataset
+	if d == nil || len(s.Schema.CopiedAsText) == 0 {
+		return nil
+	}
+	values, err := arrowlane.ToParquet(arrow.NewSchema(s.Schema.CopiedAsText, nil))
+	if err != nil {
+		return err
+	}
+	others := lists.Without(parquet.ColumnNames(s.Schema.Columns), parquet.ColumnNames(values))
+	s.Notes = append(lists.Without(s.Notes, d.NotesOnTypes(s.Schema.Columns, others)), d.NotesOnTypes(values, nil)...)
+	return nil
 }
 
 // OutDelimiter returns the delimiter that the files of the output give to the CSV files of a job, or "".
@@ -136,6 +153,6 @@ func (s *Survey) OutDelimiter() string {
 // WithSpelledDirectories returns the survey of a result whose values keep some names of directories.
 func (s *Survey) WithSpelledDirectories(names []string) *Survey {
 	next := *s
-	next.Partitioning.Rule.Spelled = names
+	next.Partitioning.Rule.Spelled = slices.Concat(s.Partitioning.Rule.Spelled, names)
 	return &next
 }

@@ -215,6 +215,8 @@ type Partition struct {
 	// NeedsText states that the directories have texts which are no values of the job's type. That happens with a
 	// DataFrame without rows, whose columns have no types.
 	NeedsText bool
+	// Spelled is model.Partitioning.Spelled for a job that leaves the stored rows in their directories.
+	Spelled []string
 }
 
 // Origin is where the type of a column of a job comes from.
@@ -241,6 +243,7 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (
 	c := d.directoriesOf(column)
 	switch text := nameKind(own) == hive.KindText; {
 	case text && (c.kind == "" || c.kind == hive.KindText):
+		p.Spelled = d.otherSpellings(own)
 		return p, nil
 	case c.kind == "":
 		p.Match = layout.MatchValue
@@ -283,12 +286,20 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (
 		own = to
 		p.Field = c.field
 	}
+	p.Spelled = d.otherSpellings(own)
 	if name := c.respelled(own); name != "" {
-		p.Note = fmt.Sprintf("partition_by: directories of column %q in %s have another spelling than new ones, "+
-			"such as %q: an append adds a second directory for a value, and overwrite_partitions replaces both",
-			column, d.Dir, name)
+		p.Note = fmt.Sprintf("partition_by: directories of column %q in %s have another spelling, such as %q, than those "+
+			"that Sluice creates for new or overwritten partitions", column, d.Dir, name)
 	}
 	return p, nil
+}
+
+// otherSpellings returns Partition.Spelled. The directories of neighbours get no rows.
+func (d *DataSet) otherSpellings(column *schema.PrimitiveNode) []string {
+	if d.Own() == nil {
+		return nil
+	}
+	return hive.OtherSpellings(d.paths.dirs, column)
 }
 
 // convertPartition returns a column of the rows with another type, or an error if this type can store none of its

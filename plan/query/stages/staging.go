@@ -2,8 +2,6 @@ package stages
 
 import (
 	"context"
-	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,9 +9,10 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -95,31 +94,17 @@ func (j *Queries) Into(ctx context.Context, dir string) (*Queries, Passed, error
 	return &into, j.passed, nil
 }
 
-// spelledDirectories returns the names of the directories of the output that the queries read, and that Sluice would
-// spell in another way. A row that an update puts back must not get a second directory for its value.
-func (j *Queries) spelledDirectories() []string {
-	isOther := map[string]bool{}
+// spelledDirectories returns the names of the directories that the queries read and replace, and that Sluice would
+// spell in another way. The survey of a job that only adds files finds such names itself.
+func (j *Queries) spelledDirectories() (names []string) {
 	for _, input := range j.job.OwnInputs {
 		sc := j.inputs[input].Schema
-		for _, file := range sc.Input.RelPaths() {
-			for name := range strings.SplitSeq(path.Dir(file), "/") {
-				if _, seen := isOther[name]; !seen && sc.Input.Table == nil {
-					isOther[name] = isRespelled(name, sc.Columns)
-				}
+		for _, column := range unify.Fields(sc.Columns) {
+			leaf, isFlat := column.(*schema.PrimitiveNode)
+			if isFlat && j.job.Replaces != compiled.ReplaceNothing && sc.Input.Table == nil && sc.Input.InPaths(leaf.Name()) {
+				names = append(names, hive.OtherSpellings(sc.Input.RelPaths(), leaf)...)
 			}
 		}
 	}
-	return lists.Filter(slices.Sorted(maps.Keys(isOther)), func(name string) bool { return isOther[name] })
-}
-
-// isRespelled reports whether the value of a directory would get another name with its type among some columns.
-func isRespelled(dir string, columns *schema.Schema) bool {
-	column, text, null, ok := hive.ParseDir(dir)
-	at := columns.Root().FieldIndexByName(column)
-	if !ok || null || at < 0 {
-		return false
-	}
-	own, err := hive.Dir(column, []byte(text), false)
-	leaf, isFlat := columns.Root().Field(at).(*schema.PrimitiveNode)
-	return err == nil && isFlat && (own != dir || !hive.Spells(leaf, text))
+	return names
 }

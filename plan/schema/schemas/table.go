@@ -43,6 +43,11 @@ func (s *Schema) Partitioning(job *compiled.Job) model.Partitioning {
 		p.Fields = s.Table.Fields
 	}
 	p.NullIfEmpty = s.nullIfEmpty(job, &p)
+	if job.Replaces == compiled.ReplaceNothing { // a value must not get a second directory
+		for i := range s.Directories {
+			p.Spelled = append(p.Spelled, s.Directories[i].Spelled...)
+		}
+	}
 	return p
 }
 
