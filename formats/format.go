@@ -99,6 +99,8 @@ type Options struct {
 	Strict func(column string) bool
 	// Exact are the columns that have textvalue.Formats.Exact if they have Strict.
 	Exact []string
+	// Ordered are those of them whose numbers would get another order as text.
+	Ordered []string
 	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
 	Unit func(path string) time.Duration
 	// Truncates does the same for textvalue.Formats.Truncates.

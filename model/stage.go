@@ -69,6 +69,24 @@ type ProgramTable struct {
 	// Route is an SQL expression on the columns of Schema. The program is right on any parts of the task's tables in which
 	// the rows with equal values of it stay together. Empty means that it needs all rows.
 	Route string `json:"route,omitempty"`
+	// Checks must hold for its rows before a query reads them.
+	Checks []ValueCheck `json:"checks,omitempty"`
+}
+
+// ValueCheck is something that the plan of a query has concluded from a sample of a leaf, and that tasks verify for all
+// its values: either that no time has nanoseconds, or that no text is a time in an unexpected form.
+type ValueCheck struct {
+	// Leaf is its path, as package declared spells it.
+	Leaf string `json:"leaf"`
+	// Forms are the expected results of filter.TimeForm. If there are none, the leaf has INT96 or nanoseconds of the day.
+	Forms []string `json:"forms,omitempty"`
+	// WithDate and WithClock are those of filter.TimeCount.
+	WithDate  bool `json:"with_date,omitempty"`
+	WithClock bool `json:"with_clock,omitempty"`
+	// Subject names the leaf in the failure, and Advice says what helps. Type is Failure.Type.
+	Subject string `json:"subject"`
+	Advice  string `json:"advice"`
+	Type    string `json:"type,omitempty"`
 }
 
 // WholeTable is a dataset that is small enough for every task, or the whole input of a job with one task.
@@ -77,7 +95,9 @@ type WholeTable struct {
 	// Conf describes how the files are read, as Stage.Conf does for splits.
 	Conf   JobConf `json:"conf"`
 	Splits []Split `json:"splits"`
-	Select string  `json:"select,omitempty"` // as in ProgramTable
+	// Select and Checks are those of ProgramTable.
+	Select string       `json:"select,omitempty"`
+	Checks []ValueCheck `json:"checks,omitempty"`
 }
 
 // ReadStage is an earlier stage whose shuffle a program reads, with the configuration of its tasks.

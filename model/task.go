@@ -168,6 +168,10 @@ type Reading struct {
 	SkipsEmptyLines bool `json:"skips_empty_lines,omitempty"`
 	// Inferred states that the types of text columns come from a sample, so that a later value can need another type.
 	Inferred bool `json:"inferred,omitempty"`
+	// ExactKeys are columns of text that become the key of a query's result, so that a double must not round them. Those
+	// in OrderedKeys are compared as numbers, so that the job must not begin again with them as text.
+	ExactKeys   []string `json:"exact_keys,omitempty"`
+	OrderedKeys []string `json:"ordered_keys,omitempty"`
 	// Dialects describe text files that differ from the defaults and the options; see SplitChunk.Dialect.
 	Dialects []Dialect `json:"dialects,omitempty"`
 	// ArrowSchema has the Arrow types, names and metadata of columns, which InputSchema alone does not determine: an Arrow

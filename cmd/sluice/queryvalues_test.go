@@ -63,9 +63,13 @@ func TestAQueryOrdersNumbersThatItsOutputStoresAsText(t *testing.T) {
 	s.must("query 'from t' --input t=first.csv --out mart")
 	const into = " --input t=second.csv --out mart --mode append"
 	s.must("query 'from t order by price desc limit 1'" + into)
-	s.refused("query 'select max(id) as id, max(price) as price from t'"+into, exitFailed, "price")
+	s.must("query 'select 4 as id, max(price) as price from t'" + into)
+	s.must("query 'select 4 + count(*) as id, price from t group by price order by price limit 1'" + into)
+	s.write("zips.jsonl", `{"zip":80331}`+"\n"+`{"zip":9000}`+"\n"+`{"zip":900}`+"\n")
+	s.must("query 'select 6 as id, min(zip) as price from t where zip > 900.5' --input t=zips.jsonl --out mart " +
+		"--mode append")
 	s.must("query 'select max(id) as id, price from t where id = 2 group by price'" + into)
-	s.wantCSV("mart --sort-within id", "1,call", "2,9.50", "3,100.10")
+	s.wantCSV("mart --sort-within id", "1,call", "2,9.50", "3,100.10", "4,100.10", "5,9.50", "6,9000")
 }
 
 func TestAQueryReadsStoredTextInFieldsAndDirectories(t *testing.T) {

@@ -86,7 +86,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.CSV.Joined = conf.Joined
 	in.SetTypes(conf.Inferred, conf.Text, coltype.OfJob(conf.Text.Types, conf.Spec.LateTypes))
 	if conf.Inferred { // otherwise the user has given the types
-		in.Options.Exact = exactColumns(conf)
+		in.Options.Exact, in.Options.Ordered = slices.Concat(exactColumns(conf), conf.ExactKeys), conf.OrderedKeys
 		in.Options.TypesOf = conf.TypesOf
 		in.Options.Widen = conf.Widen
 		in.Options.ToTable = conf.ToTable

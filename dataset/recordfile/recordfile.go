@@ -155,6 +155,7 @@ type Reader struct {
 	inferred bool
 	unread   []bool                          // by column
 	fixed    []string                        // columns whose type the user has set
+	ordered  []string                        // see formats.Options
 	fields   []int                           // by leaf
 	unit     func(path string) time.Duration // see formats.Options
 	forms    []model.ColumnForm              // of a CSV file
@@ -188,7 +189,8 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 	}
 	out := &Reader{file: f, lane: lane, length: r.Length, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
 		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable,
-		forms: o.CSV.With(o.Dialect).Columns, lacksBooleanWords: f.format == model.FormatCSV && o.CSV.Boolean == ""}
+		ordered: o.Ordered, forms: o.CSV.With(o.Dialect).Columns,
+		lacksBooleanWords: f.format == model.FormatCSV && o.CSV.Boolean == ""}
 	if o.Restarts {
 		o.Learns = func(bad *record.BadRecord) bool { return out.learns(bad, o.Types) }
 	}

@@ -223,6 +223,10 @@ func (r *Reader) needsType(err error, bad *record.BadRecord) error {
 	if needed == "" {
 		return err
 	}
+	if slices.Contains(r.ordered, bad.Column) && strings.HasPrefix(bad.Problem, string(textvalue.ErrRoundedKey)) {
+		return model.Failf(model.ReasonInput, "%w; read it with --type %s, and cast it where the query compares or sorts it",
+			bad, quote.Always(needed))
+	}
 	f := model.Failf(model.ReasonInput,
 		"%w; Sluice chose that type from a sample of the rows: use --type %s, or correct the record, or %s", bad,
 		quote.Always(needed), record.RescueAdvice)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 )
@@ -25,9 +27,21 @@ func (r *attempt) program(ctx context.Context) (model.AttemptResult, error) {
 	dir := filepath.Join(r.dir(), "program")
 	res, err := r.compute(ctx, dir)
 	if err != nil {
-		return model.AttemptResult{}, errors.Join(err, r.FS.RemoveAll(r.dir()))
+		return model.AttemptResult{}, errors.Join(withoutResultFiles(err, dir), r.FS.RemoveAll(r.dir()))
 	}
 	return res, nil
+}
+
+// withoutResultFiles rewords the refusal of a row of a query's result, whose scratch file below dir means nothing to
+// users.
+func withoutResultFiles(err error, dir string) error {
+	files := layout.StagedResult{Dir: filepath.Join(dir, "result")}
+	f := model.AsFailure(err, model.ReasonIO)
+	if f.Reason != model.ReasonUser || !strings.Contains(f.Message, files.Dir) {
+		return err
+	}
+	f.Message = files.Reword(f.Message)
+	return f
 }
 
 func (r *attempt) compute(ctx context.Context, dir string) (model.AttemptResult, error) {

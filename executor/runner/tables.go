@@ -51,6 +51,9 @@ func (r *attempt) tables(ctx context.Context, dir string) (*tableSet, error) {
 		} else {
 			t, err = r.rangeTable(ctx, set, &r.Reads[i], below())
 		}
+		if err == nil {
+			err = r.checkValues(ctx, &t, p.Checks)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -65,6 +68,9 @@ func (r *attempt) tables(ctx context.Context, dir string) (*tableSet, error) {
 	for i := range r.Program.Tables {
 		w := &r.Program.Tables[i]
 		t, err := r.splitTable(ctx, read, &w.Conf, w.Splits, below())
+		if err == nil {
+			err = r.checkValues(ctx, &t, w.Checks)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -21,7 +21,8 @@ func (r *StagedResult) RowsDir() string { return r.Dir + "/result" }
 
 // Reword returns a message of a job that reads the files, in the terms of its user, who has not named them.
 func (r *StagedResult) Reword(message string) string {
-	named, err := regexp.Compile(`(\bthe input |\binput )?` + regexp.QuoteMeta(r.Dir) + `[^\s:,;')]*|\bthe input\b( \S*/)?`)
+	named, err := regexp.Compile(`(\bthe input |\binput )?` + regexp.QuoteMeta(r.Dir) +
+		`[^\s:,;')]*(: row group \d+, row \d+)?|\bthe input\b( \S*/)?`)
 	if err != nil { // the path is not UTF-8
 		return message
 	}

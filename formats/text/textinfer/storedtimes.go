@@ -105,6 +105,13 @@ var otherDateForm = lazy.Regexp(`^(([0-3]?\d[/.-][0-3]?\d[/.-]\d{4}|\d\d?/[0-3]?
 const monthName = `(jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t|tember)?|oct(ober)?|` +
 	`nov(ember)?|dec(ember)?)`
 
+// OtherDatePattern returns a regular expression for other programs. It matches the texts of HasOtherDateForm, months
+// whose year comes last, and dates of ISO 8601.
+func OtherDatePattern() string {
+	const month = `^(?i:(0?[1-9]|1[0-2])[/ -]|(0[1-9]|1[0-2])\.|` + monthName + `[-/., ]*)(19|20)\d\d$`
+	return otherDateForm().String() + "|" + month
+}
+
 // HasOtherDateForm reports whether a text begins with a date in another form than that of ISO 8601.
 func HasOtherDateForm(b []byte) bool {
 	if len(b) < len("1/1/24") || textvalue.BeginsWithDay(b) {

@@ -16,8 +16,8 @@ import (
 // ErrRounded is the error of a number that a type of fewer than 64 bits would round. See Formats.Strict.
 const ErrRounded = Misfit("has more digits than its type keeps")
 
-// errRoundedKey is ErrRounded for a double. See Formats.Exact.
-const errRoundedKey = Misfit("has more digits than a double keeps, so it could equal another value")
+// ErrRoundedKey is ErrRounded for a double. See Formats.Exact.
+const ErrRoundedKey = Misfit("has more digits than a double keeps, so it could equal another value")
 
 // float32s returns a function that reads numbers of 32 bits in the standard form.
 func (f *Formats) float32s() func(text []byte) (float64, error) {
@@ -39,7 +39,7 @@ func (f *Formats) float64s() func(text []byte) (float64, error) {
 	return func(text []byte) (float64, error) {
 		v, err := ParseFloat64(text)
 		if err == nil && isRounded(text, v, 64) {
-			return 0, errRoundedKey
+			return 0, ErrRoundedKey
 		}
 		return v, err
 	}

@@ -18,7 +18,7 @@ const ErrNoZone = Misfit("has no time zone, unlike the other values")
 
 // NeedsType reports whether an error is that of a text which is read if the user sets the type of its column.
 func NeedsType(err error) bool {
-	return errors.Is(err, ErrCode) || errors.Is(err, ErrNoZone) || errors.Is(err, errRoundedKey)
+	return errors.Is(err, ErrCode) || errors.Is(err, ErrNoZone) || errors.Is(err, ErrRoundedKey)
 }
 
 // errExponent is the error of 1e3 in a column of integers. Programs write such values as 1e+03 or 1.0E3.

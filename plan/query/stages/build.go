@@ -382,7 +382,7 @@ func (b *builder) table(st *model.Stage, s *step, u *query.Use, divided bool, n 
 	if !whole {
 		job.NoShuffle = false
 		job.Compression = "snappy" // a shuffle is read once
-		job.Where = u.Filter
+		job.Where = b.queries.filterOf(u)
 		job.By, job.N = u.By, n
 		if len(u.By) == 0 {
 			job.By = nil
@@ -397,12 +397,14 @@ func (b *builder) table(st *model.Stage, s *step, u *query.Use, divided bool, n 
 		return fmt.Errorf("input %s: %w", u.Name, err)
 	}
 	p.Conf.Verbatim = false
+	b.queries.keepKeysExact(&p.Conf, u.Name)
+	checks := b.queries.checks[u.Name]
 	if u.Empty {
 		p.Splits = nil
 	}
 	if whole {
 		st.Program.Tables = append(st.Program.Tables,
-			model.WholeTable{Name: u.Name, Conf: p.Conf, Splits: p.Splits, Select: u.Select})
+			model.WholeTable{Name: u.Name, Conf: p.Conf, Splits: p.Splits, Select: u.Select, Checks: checks})
 		return nil
 	}
 	p.Conf.Partitioning.Long = longKeys(u)
@@ -413,7 +415,7 @@ func (b *builder) table(st *model.Stage, s *step, u *query.Use, divided bool, n 
 	from := b.add(model.Stage{Name: u.Name, Splits: len(p.Splits), Conf: p.Conf})
 	st.Needs = append(st.Needs, from)
 	st.Program.Reads = append(st.Program.Reads,
-		model.ProgramTable{Name: u.Name, Schema: p.Conf.InputSchema, Select: u.Select, Route: route(u)})
+		model.ProgramTable{Name: u.Name, Schema: p.Conf.InputSchema, Select: u.Select, Route: route(u), Checks: checks})
 	return nil
 }
 

@@ -59,11 +59,6 @@ func monthFormat(text []byte) string {
 	}
 }
 
-// hasOtherForm reports whether a text is a date or a month in another form than that of ISO 8601.
-func hasOtherForm(text []byte) bool {
-	return !textvalue.BeginsWithDay(text) && (textinfer.HasOtherDateForm(text) || monthFormat(text) != "")
-}
-
 // dateReading is a way to read some dates.
 type dateReading struct {
 	formats []string

@@ -2,13 +2,12 @@ package stages
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
-	"time"
 
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -18,10 +17,12 @@ import (
 	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/plan/query"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
+	"github.com/sluice-engine/sluice/plan/survey"
 )
 
 // withNanoseconds returns the job that reads INT96 in nanoseconds where the result gets such values. DuckDB would drop
-// these digits. The finer unit ends in the year 2262, and Spark writes no such digits, so a sample decides.
+// these digits. The finer unit ends in the year 2262, and Spark writes no such digits, so a sample decides,
+// and a task that finds some later makes the job begin again.
 func (j *Queries) withNanoseconds(ctx context.Context) (*Queries, error) {
 	last, r := j.steps[len(j.steps)-1], j.config.reading
 	var passed query.Origins
@@ -33,14 +34,14 @@ func (j *Queries) withNanoseconds(ctx context.Context) (*Queries, error) {
 	var columns []source
 	for _, s := range from {
 		for _, leaf := range unify.Leaves(s.node) {
-			switch loses, err := j.losesNanoseconds(ctx, source{s.table, leaf}); {
+			own := source{s.table, leaf}
+			switch loses, err := j.losesNanoseconds(ctx, own); {
 			case err != nil:
 				return nil, err
 			case !loses:
-			case declared.TimeOf(leaf).From == declared.Midnight:
+			case isFineClock(leaf):
 				return nil, model.Failf(model.ReasonUser, "%s has times of day in UTC with nanoseconds, of which DuckDB reads "+
-					"only the microseconds: leave the column out of the result, or read it as text with --type %s",
-					source{s.table, leaf}, shell.Join(declared.OptionFor(leaf, "string")))
+					"only the microseconds: %s", own, adviceOnNanoseconds(leaf))
 			default:
 				fine[leaf], columns = true, lists.AppendNew(columns, source{s.table, declared.Top(leaf)})
 			}
@@ -49,7 +50,7 @@ func (j *Queries) withNanoseconds(ctx context.Context) (*Queries, error) {
 	for _, c := range columns {
 		option := declared.Option(c.node, func(leaf schema.Node) string {
 			if fine[leaf] {
-				return "timestamp(9)"
+				return fineType
 			}
 			return ""
 		})
@@ -62,19 +63,50 @@ func (j *Queries) withNanoseconds(ctx context.Context) (*Queries, error) {
 	return j.again(ctx, r)
 }
 
-// losesNanoseconds reports whether DuckDB reads a leaf in microseconds, although a sample has finer values.
-func (j *Queries) losesNanoseconds(ctx context.Context, leaf source) (loses bool, err error) {
+// losesNanoseconds reports whether DuckDB reads a leaf in microseconds, although it is known to have finer values. If a
+// sample leaves that open, the tasks get a check.
+func (j *Queries) losesNanoseconds(ctx context.Context, leaf source) (loses bool, _ error) {
 	own, isLeaf := leaf.node.(*schema.PrimitiveNode)
-	clock, isClock := leaf.node.LogicalType().(schema.TimeLogicalType)
-	isFineClock := isClock && clock.IsAdjustedToUTC() && clock.TimeUnit() == schema.TimeUnitNanos
-	if !isLeaf || (own.PhysicalType() != arrowparquet.Types.Int96 && !isFineClock) {
+	if !isLeaf || (own.PhysicalType() != arrowparquet.Types.Int96 && !isFineClock(own)) {
 		return false, nil
 	}
-	err = j.eachValue(ctx, leaf, func(value []byte) bool { // both begin with the nanoseconds of the day
-		loses = binary.LittleEndian.Uint64(value)%uint64(time.Microsecond) != 0
+	late := declared.OptionFor(own, fineType)
+	if slices.Contains(j.job.Types.Late().Texts(), late) {
+		return true, nil
+	}
+	all, err := j.eachValue(ctx, leaf, func(value []byte) bool {
+		loses = spark.HasNanoseconds(value)
 		return !loses
 	})
-	return loses, err
+	if err != nil || all || loses {
+		return loses, err
+	}
+	c := model.ValueCheck{Advice: adviceOnNanoseconds(own)}
+	hasNamesake := func(in *survey.Survey) bool { // the type would apply to every input
+		return in != j.inputs[leaf.table] && in.Schema.Input.IsText() &&
+			parquet.FieldIndex(in.Schema.Columns.Root(), declared.Top(own).Name()) >= 0
+	}
+	if !isFineClock(own) && !slices.ContainsFunc(j.Inputs(), hasNamesake) {
+		c.Type = late
+	}
+	j.addCheck(leaf, c)
+	return false, nil
+}
+
+// fineType keeps the nanoseconds of INT96.
+const fineType = "timestamp(9)"
+
+func isFineClock(leaf schema.Node) bool {
+	clock, isClock := leaf.LogicalType().(schema.TimeLogicalType)
+	return isClock && clock.IsAdjustedToUTC() && clock.TimeUnit() == schema.TimeUnitNanos
+}
+
+func adviceOnNanoseconds(leaf schema.Node) string {
+	if isFineClock(leaf) {
+		return "leave the column out of the result, or read it as text with --type " +
+			shell.Join(declared.OptionFor(leaf, "string"))
+	}
+	return "keep them with --type " + shell.Join(declared.OptionFor(leaf, fineType))
 }
 
 // noteNanoseconds adds a note if new columns of the result have nanoseconds because some rows of an input have them.

@@ -1,12 +1,11 @@
 package stages
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -39,6 +38,19 @@ func (j *Queries) withText(ctx context.Context) (*Queries, error) {
 	if err != nil || len(all) == 0 {
 		return j, err
 	}
+	next, err := j.withTextOrCells(ctx, all)
+	returnsNumbers := func(c textColumn) bool {
+		return c.stored && j.ordersNumbers(c) && len(next.copiesOfColumn(c.input, c.option.Column)) > 0
+	}
+	if err != nil || !slices.ContainsFunc(all, returnsNumbers) {
+		return next, err
+	}
+	keyed, err := j.orderingAsNumbers(ctx, all)
+	return cmp.Or(keyed, next), err
+}
+
+// withTextOrCells is withText without a change of what the queries compare.
+func (j *Queries) withTextOrCells(ctx context.Context, all []textColumn) (*Queries, error) {
 	// The jobs that have stored text have also computed with text, unless the query cannot: it may have zip + 1.
 	first := lists.Filter(all, func(c textColumn) bool { return (c.stored && !j.ordersNumbers(c)) || !j.needsValues(c) })
 	second := lists.Filter(all, func(c textColumn) bool { return !j.needsValues(c) })
@@ -50,9 +62,9 @@ func (j *Queries) withText(ctx context.Context) (*Queries, error) {
 		twins := lists.Filter(all, func(c textColumn) bool {
 			return j.hasCells(c) && !slices.ContainsFunc(retyped, c.same)
 		})
-		next, err := j.tryText(ctx, retyped, twins)
+		next, err := j.tryText(ctx, j.config.reading, retyped, twins)
 		if next == nil && err == nil && len(twins) > 0 && len(retyped) > 0 {
-			next, err = j.tryText(ctx, retyped, nil)
+			next, err = j.tryText(ctx, j.config.reading, retyped, nil)
 		}
 		if next != nil || err != nil {
 			return next, err
@@ -181,22 +193,6 @@ func (j *Queries) needsValues(c textColumn) bool {
 	return c.option.Type == "json" || j.examinesColumn(c.input, c.option.Column)
 }
 
-// ordersNumbers reports whether a query compares the numbers of a column by their order. As text, 9.50 would exceed
-// 100.10.
-func (j *Queries) ordersNumbers(c textColumn) bool {
-	in := j.inputs[c.input].Schema.Input
-	if !in.IsText() || in.InPaths(c.option.Column) {
-		return false
-	}
-	typ := in.Records.TypeOf(c.option.Column)
-	if typ == nil || (!arrow.IsInteger(typ.ID()) && !arrow.IsFloating(typ.ID()) && !arrow.IsDecimal(typ.ID())) {
-		return false
-	}
-	return slices.ContainsFunc(j.steps, func(s *step) bool {
-		return slices.ContainsFunc(j.inInputs(s, query.Copy{From: s.division.Compared}).From, isIn(c.input, c.option.Column))
-	})
-}
-
 // examinesColumn reports whether a program may do more with a column of an input than to pass it on.
 func (j *Queries) examinesColumn(input, column string) bool {
 	return slices.ContainsFunc(j.steps, func(s *step) bool {
@@ -214,10 +210,9 @@ func (j *Queries) hasCells(c textColumn) bool {
 	return in.IsText() && !in.InPaths(c.option.Column) && in.Records.CellType() == c.option.Type
 }
 
-// tryText returns the job in which some columns have their other types, and the twins both. It returns nil if the
-// queries or the output do not accept that.
-func (j *Queries) tryText(ctx context.Context, retyped, twins []textColumn) (_ *Queries, err error) {
-	r := j.config.reading
+// tryText returns the job with a reading in which some columns also have their other types, and the twins both. It
+// returns nil if the queries or the output do not accept that.
+func (j *Queries) tryText(ctx context.Context, r reading, retyped, twins []textColumn) (_ *Queries, err error) {
 	for _, c := range retyped {
 		r = r.withType(c.input, c.option, j.inputs[c.input].Schema.Input.InPaths(c.option.Column))
 	}

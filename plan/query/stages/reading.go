@@ -99,6 +99,10 @@ type findings struct {
 	ordersDates bool
 	// refined are the columns of the inputs that are read in nanoseconds because a sample has shown some.
 	refined []string
+	// checks are those for the tables of the tasks, by input.
+	checks map[string][]model.ValueCheck
+	// exactKeys is the result of doubleKeys, which a job that only stages its result cannot find.
+	exactKeys []textColumn
 	// computed is model.Forms.Computations for this job.
 	computed []model.Computation
 }
@@ -117,7 +121,7 @@ func lookUntilRight(ctx context.Context, c Config, job compiled.Job, out output.
 		err = j.refuseRoundedKeys()
 	}
 	for _, refine := range []func(*Queries, context.Context) (*Queries, error){
-		(*Queries).withNanoseconds, (*Queries).withStoredUnits, (*Queries).withDates,
+		(*Queries).withNanoseconds, (*Queries).withStoredUnits, (*Queries).withTimesInText,
 	} {
 		if err == nil {
 			j, err = refine(j, ctx)
@@ -126,6 +130,7 @@ func lookUntilRight(ctx context.Context, c Config, job compiled.Job, out output.
 	if err != nil {
 		return nil, err
 	}
+	j.exactKeys = j.doubleKeys()
 	j.noteNanoseconds()
 	j.noteUnusedPatterns()
 	return j, j.keepForms()

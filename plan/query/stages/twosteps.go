@@ -102,7 +102,8 @@ func (b *builder) splitTable(st *model.Stage, u *query.Use) error {
 	b.out.Splits = append(b.out.Splits, p.Splits...)
 	st.Splits = len(p.Splits)
 	st.Program.Reads = []model.ProgramTable{{Name: u.Name, Schema: p.Conf.InputSchema, Select: u.Select,
-		Route: route(u)}}
+		Route: route(u), Checks: b.queries.checks[u.Name]}}
+	b.queries.keepKeysExact(&p.Conf, u.Name)
 	if in := input.Schema.Input; p.Conf.TypesOf == "" && in.IsText() { // the types of the output do not apply to it
 		p.Conf.NewColumns = parquet.ColumnNames(in.Records.Lane.Parquet)
 	}

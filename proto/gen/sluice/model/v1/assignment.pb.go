@@ -377,7 +377,9 @@ type ProgramTable struct {
 	// The list of a SELECT that makes the table from its rows; empty means all columns.
 	Select string `protobuf:"bytes,3,opt,name=select" json:"select,omitempty"`
 	// An SQL expression whose equal values keep rows together if the task halves its tables; empty if it cannot.
-	Route         string `protobuf:"bytes,4,opt,name=route" json:"route,omitempty"`
+	Route string `protobuf:"bytes,4,opt,name=route" json:"route,omitempty"`
+	// What must hold for its rows before a query reads them.
+	Checks        []*ValueCheck `protobuf:"bytes,5,rep,name=checks" json:"checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +442,113 @@ func (x *ProgramTable) GetRoute() string {
 	return ""
 }
 
+func (x *ProgramTable) GetChecks() []*ValueCheck {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+// ValueCheck is something that a plan has concluded from a sample of a leaf, and that tasks verify for all its values.
+type ValueCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the leaf.
+	Leaf string `protobuf:"bytes,1,opt,name=leaf" json:"leaf,omitempty"`
+	// The forms that times may have in its texts. Without any, the leaf has times that must not have nanoseconds.
+	Forms []string `protobuf:"bytes,2,rep,name=forms" json:"forms,omitempty"`
+	// Whether the query compares the texts with a constant date.
+	WithDate bool `protobuf:"varint,3,opt,name=with_date,json=withDate" json:"with_date,omitempty"`
+	// Whether it compares them with a constant time of day.
+	WithClock bool `protobuf:"varint,4,opt,name=with_clock,json=withClock" json:"with_clock,omitempty"`
+	// The words for the leaf in a failure.
+	Subject string `protobuf:"bytes,5,opt,name=subject" json:"subject,omitempty"`
+	// What helps after a failure.
+	Advice string `protobuf:"bytes,6,opt,name=advice" json:"advice,omitempty"`
+	// The value of the option type with which the job begins again; empty if there is none.
+	Type          string `protobuf:"bytes,7,opt,name=type" json:"type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ValueCheck) Reset() {
+	*x = ValueCheck{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ValueCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ValueCheck) ProtoMessage() {}
+
+func (x *ValueCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ValueCheck.ProtoReflect.Descriptor instead.
+func (*ValueCheck) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ValueCheck) GetLeaf() string {
+	if x != nil {
+		return x.Leaf
+	}
+	return ""
+}
+
+func (x *ValueCheck) GetForms() []string {
+	if x != nil {
+		return x.Forms
+	}
+	return nil
+}
+
+func (x *ValueCheck) GetWithDate() bool {
+	if x != nil {
+		return x.WithDate
+	}
+	return false
+}
+
+func (x *ValueCheck) GetWithClock() bool {
+	if x != nil {
+		return x.WithClock
+	}
+	return false
+}
+
+func (x *ValueCheck) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *ValueCheck) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *ValueCheck) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
 // WholeTable is a dataset that a task reads completely.
 type WholeTable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -450,14 +559,16 @@ type WholeTable struct {
 	// Its files.
 	Splits []*Split `protobuf:"bytes,3,rep,name=splits" json:"splits,omitempty"`
 	// The list of a SELECT that makes the table from its rows; empty means all columns.
-	Select        string `protobuf:"bytes,4,opt,name=select" json:"select,omitempty"`
+	Select string `protobuf:"bytes,4,opt,name=select" json:"select,omitempty"`
+	// What must hold for its rows before a query reads them.
+	Checks        []*ValueCheck `protobuf:"bytes,5,rep,name=checks" json:"checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WholeTable) Reset() {
 	*x = WholeTable{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +580,7 @@ func (x *WholeTable) String() string {
 func (*WholeTable) ProtoMessage() {}
 
 func (x *WholeTable) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +593,7 @@ func (x *WholeTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTable.ProtoReflect.Descriptor instead.
 func (*WholeTable) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{4}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WholeTable) GetName() string {
@@ -513,6 +624,13 @@ func (x *WholeTable) GetSelect() string {
 	return ""
 }
 
+func (x *WholeTable) GetChecks() []*ValueCheck {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
 // ReadStage is an earlier stage whose shuffle a program reads.
 type ReadStage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -526,7 +644,7 @@ type ReadStage struct {
 
 func (x *ReadStage) Reset() {
 	*x = ReadStage{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +656,7 @@ func (x *ReadStage) String() string {
 func (*ReadStage) ProtoMessage() {}
 
 func (x *ReadStage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +669,7 @@ func (x *ReadStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStage.ProtoReflect.Descriptor instead.
 func (*ReadStage) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReadStage) GetStage() int64 {
@@ -583,7 +701,7 @@ type FeedDeletes struct {
 
 func (x *FeedDeletes) Reset() {
 	*x = FeedDeletes{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +713,7 @@ func (x *FeedDeletes) String() string {
 func (*FeedDeletes) ProtoMessage() {}
 
 func (x *FeedDeletes) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +726,7 @@ func (x *FeedDeletes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedDeletes.ProtoReflect.Descriptor instead.
 func (*FeedDeletes) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FeedDeletes) GetWhere() string {
@@ -756,6 +874,10 @@ type JobConf struct {
 	OutDialect *OutDialect `protobuf:"bytes,2512,opt,name=out_dialect,json=outDialect" json:"out_dialect,omitempty"`
 	// Whether an empty line is no row, even in a CSV file with one column.
 	SkipsEmptyLines bool `protobuf:"varint,2511,opt,name=skips_empty_lines,json=skipsEmptyLines" json:"skips_empty_lines,omitempty"`
+	// The columns of text that become the key of a query's result, so that a double must not round them.
+	ExactKeys []string `protobuf:"bytes,2950,rep,name=exact_keys,json=exactKeys" json:"exact_keys,omitempty"`
+	// Those of them that the query compares as numbers.
+	OrderedKeys []string `protobuf:"bytes,2951,rep,name=ordered_keys,json=orderedKeys" json:"ordered_keys,omitempty"`
 	// How new objects are encrypted, unless to_table specifies that.
 	OutEncryption []*Encryption `protobuf:"bytes,138,rep,name=out_encryption,json=outEncryption" json:"out_encryption,omitempty"`
 	// How new data files get the keys of stored ones, if no encryption is stated.
@@ -768,7 +890,7 @@ type JobConf struct {
 
 func (x *JobConf) Reset() {
 	*x = JobConf{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +902,7 @@ func (x *JobConf) String() string {
 func (*JobConf) ProtoMessage() {}
 
 func (x *JobConf) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +915,7 @@ func (x *JobConf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConf.ProtoReflect.Descriptor instead.
 func (*JobConf) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JobConf) GetJob() string {
@@ -1209,6 +1331,20 @@ func (x *JobConf) GetSkipsEmptyLines() bool {
 	return false
 }
 
+func (x *JobConf) GetExactKeys() []string {
+	if x != nil {
+		return x.ExactKeys
+	}
+	return nil
+}
+
+func (x *JobConf) GetOrderedKeys() []string {
+	if x != nil {
+		return x.OrderedKeys
+	}
+	return nil
+}
+
 func (x *JobConf) GetOutEncryption() []*Encryption {
 	if x != nil {
 		return x.OutEncryption
@@ -1257,7 +1393,7 @@ type Pass struct {
 
 func (x *Pass) Reset() {
 	*x = Pass{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1405,7 @@ func (x *Pass) String() string {
 func (*Pass) ProtoMessage() {}
 
 func (x *Pass) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1418,7 @@ func (x *Pass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pass.ProtoReflect.Descriptor instead.
 func (*Pass) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Pass) GetFrom() *Position {
@@ -1361,7 +1497,7 @@ type CopiedColumn struct {
 
 func (x *CopiedColumn) Reset() {
 	*x = CopiedColumn{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1509,7 @@ func (x *CopiedColumn) String() string {
 func (*CopiedColumn) ProtoMessage() {}
 
 func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1522,7 @@ func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedColumn.ProtoReflect.Descriptor instead.
 func (*CopiedColumn) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CopiedColumn) GetName() string {
@@ -1414,7 +1550,7 @@ type JoinedColumn struct {
 
 func (x *JoinedColumn) Reset() {
 	*x = JoinedColumn{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1562,7 @@ func (x *JoinedColumn) String() string {
 func (*JoinedColumn) ProtoMessage() {}
 
 func (x *JoinedColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1575,7 @@ func (x *JoinedColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinedColumn.ProtoReflect.Descriptor instead.
 func (*JoinedColumn) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JoinedColumn) GetColumns() []string {
@@ -1470,7 +1606,7 @@ type Category struct {
 
 func (x *Category) Reset() {
 	*x = Category{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1618,7 @@ func (x *Category) String() string {
 func (*Category) ProtoMessage() {}
 
 func (x *Category) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1631,7 @@ func (x *Category) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Category.ProtoReflect.Descriptor instead.
 func (*Category) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Category) GetPath() []string {
@@ -1559,7 +1695,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1707,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1720,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Inspection) GetKind() string {
@@ -1635,7 +1771,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1783,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1796,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Findings) GetAnswers() [][]byte {
@@ -1692,7 +1828,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1840,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1853,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Rename) GetFrom() string {
@@ -1766,7 +1902,7 @@ type OutDialect struct {
 
 func (x *OutDialect) Reset() {
 	*x = OutDialect{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1914,7 @@ func (x *OutDialect) String() string {
 func (*OutDialect) ProtoMessage() {}
 
 func (x *OutDialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1927,7 @@ func (x *OutDialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutDialect.ProtoReflect.Descriptor instead.
 func (*OutDialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OutDialect) GetDelimiter() string {
@@ -1885,25 +2021,37 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\ttentative\x18\t \x01(\bR\ttentative\x12\x1c\n" +
 	"\tundivided\x18\n" +
 	" \x01(\tR\tundivided\x12!\n" +
-	"\farrow_schema\x18\v \x01(\fR\varrowSchema\"h\n" +
+	"\farrow_schema\x18\v \x01(\fR\varrowSchema\"\x9d\x01\n" +
 	"\fProgramTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\fR\x06schema\x12\x16\n" +
 	"\x06select\x18\x03 \x01(\tR\x06select\x12\x14\n" +
-	"\x05route\x18\x04 \x01(\tR\x05route\"\x96\x01\n" +
+	"\x05route\x18\x04 \x01(\tR\x05route\x123\n" +
+	"\x06checks\x18\x05 \x03(\v2\x1b.sluice.model.v1.ValueCheckR\x06checks\"\xb8\x01\n" +
+	"\n" +
+	"ValueCheck\x12\x12\n" +
+	"\x04leaf\x18\x01 \x01(\tR\x04leaf\x12\x14\n" +
+	"\x05forms\x18\x02 \x03(\tR\x05forms\x12\x1b\n" +
+	"\twith_date\x18\x03 \x01(\bR\bwithDate\x12\x1d\n" +
+	"\n" +
+	"with_clock\x18\x04 \x01(\bR\twithClock\x12\x18\n" +
+	"\asubject\x18\x05 \x01(\tR\asubject\x12\x16\n" +
+	"\x06advice\x18\x06 \x01(\tR\x06advice\x12\x12\n" +
+	"\x04type\x18\a \x01(\tR\x04type\"\xcb\x01\n" +
 	"\n" +
 	"WholeTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\x12.\n" +
 	"\x06splits\x18\x03 \x03(\v2\x16.sluice.model.v1.SplitR\x06splits\x12\x16\n" +
-	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
+	"\x06select\x18\x04 \x01(\tR\x06select\x123\n" +
+	"\x06checks\x18\x05 \x03(\v2\x1b.sluice.model.v1.ValueCheckR\x06checks\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
 	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"[\n" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xb4\x12\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xf8\x12\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1979,7 +2127,10 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06joined\x18\xab\x01 \x03(\v2\x1d.sluice.model.v1.JoinedColumnR\x06joined\x12=\n" +
 	"\vout_dialect\x18\xd0\x13 \x01(\v2\x1b.sluice.model.v1.OutDialectR\n" +
 	"outDialect\x12+\n" +
-	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\x12C\n" +
+	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\x12\x1e\n" +
+	"\n" +
+	"exact_keys\x18\x86\x17 \x03(\tR\texactKeys\x12\"\n" +
+	"\fordered_keys\x18\x87\x17 \x03(\tR\vorderedKeys\x12C\n" +
 	"\x0eout_encryption\x18\x8a\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\routEncryption\x127\n" +
 	"\tkept_keys\x18\x98\v \x01(\v2\x19.sluice.model.v1.KeptKeysR\bkeptKeys\x12*\n" +
 	"\x04pass\x18\xde\x16 \x01(\v2\x15.sluice.model.v1.PassR\x04passJ\x04\b\x0f\x10\x16J\x04\bP\x10QJ\x06\b\xb8\x03\x10\xb9\x03\"\x98\x02\n" +
@@ -2044,84 +2195,87 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
 	(*Program)(nil),               // 2: sluice.model.v1.Program
 	(*ProgramTable)(nil),          // 3: sluice.model.v1.ProgramTable
-	(*WholeTable)(nil),            // 4: sluice.model.v1.WholeTable
-	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
-	(*FeedDeletes)(nil),           // 6: sluice.model.v1.FeedDeletes
-	(*JobConf)(nil),               // 7: sluice.model.v1.JobConf
-	(*Pass)(nil),                  // 8: sluice.model.v1.Pass
-	(*CopiedColumn)(nil),          // 9: sluice.model.v1.CopiedColumn
-	(*JoinedColumn)(nil),          // 10: sluice.model.v1.JoinedColumn
-	(*Category)(nil),              // 11: sluice.model.v1.Category
-	(*Inspection)(nil),            // 12: sluice.model.v1.Inspection
-	(*Findings)(nil),              // 13: sluice.model.v1.Findings
-	(*Rename)(nil),                // 14: sluice.model.v1.Rename
-	(*OutDialect)(nil),            // 15: sluice.model.v1.OutDialect
-	(*AttemptID)(nil),             // 16: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 17: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 18: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
-	(*Split)(nil),                 // 20: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 21: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 22: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 23: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 24: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 25: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 26: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 27: sluice.model.v1.SortOrder
-	(*Encryption)(nil),            // 28: sluice.model.v1.Encryption
-	(*KeptKeys)(nil),              // 29: sluice.model.v1.KeptKeys
-	(*Position)(nil),              // 30: sluice.model.v1.Position
-	(*ColumnForm)(nil),            // 31: sluice.model.v1.ColumnForm
-	(*StoreUse)(nil),              // 32: sluice.model.v1.StoreUse
+	(*ValueCheck)(nil),            // 4: sluice.model.v1.ValueCheck
+	(*WholeTable)(nil),            // 5: sluice.model.v1.WholeTable
+	(*ReadStage)(nil),             // 6: sluice.model.v1.ReadStage
+	(*FeedDeletes)(nil),           // 7: sluice.model.v1.FeedDeletes
+	(*JobConf)(nil),               // 8: sluice.model.v1.JobConf
+	(*Pass)(nil),                  // 9: sluice.model.v1.Pass
+	(*CopiedColumn)(nil),          // 10: sluice.model.v1.CopiedColumn
+	(*JoinedColumn)(nil),          // 11: sluice.model.v1.JoinedColumn
+	(*Category)(nil),              // 12: sluice.model.v1.Category
+	(*Inspection)(nil),            // 13: sluice.model.v1.Inspection
+	(*Findings)(nil),              // 14: sluice.model.v1.Findings
+	(*Rename)(nil),                // 15: sluice.model.v1.Rename
+	(*OutDialect)(nil),            // 16: sluice.model.v1.OutDialect
+	(*AttemptID)(nil),             // 17: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 18: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 19: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*Split)(nil),                 // 21: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 22: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 23: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 24: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 25: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 26: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 27: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 28: sluice.model.v1.SortOrder
+	(*Encryption)(nil),            // 29: sluice.model.v1.Encryption
+	(*KeptKeys)(nil),              // 30: sluice.model.v1.KeptKeys
+	(*Position)(nil),              // 31: sluice.model.v1.Position
+	(*ColumnForm)(nil),            // 32: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 33: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	16, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	17, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
-	7,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	18, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	17, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	18, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	8,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
+	19, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
-	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
+	6,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
-	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	19, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
-	7,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	20, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
-	7,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	21, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
-	6,  // 14: sluice.model.v1.JobConf.deletes:type_name -> sluice.model.v1.FeedDeletes
-	22, // 15: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	14, // 16: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
-	23, // 17: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	24, // 18: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	25, // 19: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	26, // 20: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	27, // 21: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	11, // 22: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
-	9,  // 23: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	10, // 24: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
-	15, // 25: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
-	28, // 26: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
-	29, // 27: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
-	8,  // 28: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
-	30, // 29: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
-	30, // 30: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
-	31, // 31: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	7,  // 32: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	20, // 33: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 34: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	32, // 35: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	5,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
+	20, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	4,  // 10: sluice.model.v1.ProgramTable.checks:type_name -> sluice.model.v1.ValueCheck
+	8,  // 11: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
+	21, // 12: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	4,  // 13: sluice.model.v1.WholeTable.checks:type_name -> sluice.model.v1.ValueCheck
+	8,  // 14: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
+	22, // 15: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	7,  // 16: sluice.model.v1.JobConf.deletes:type_name -> sluice.model.v1.FeedDeletes
+	23, // 17: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	15, // 18: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
+	24, // 19: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	25, // 20: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	26, // 21: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	27, // 22: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	28, // 23: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	12, // 24: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	10, // 25: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
+	11, // 26: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
+	16, // 27: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
+	29, // 28: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
+	30, // 29: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
+	9,  // 30: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
+	31, // 31: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
+	31, // 32: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
+	32, // 33: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	8,  // 34: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	21, // 35: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 36: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	33, // 37: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	38, // [38:38] is the sub-list for method output_type
+	38, // [38:38] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -2139,7 +2293,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
