@@ -87,7 +87,7 @@ func (l *lookups) copyRows(ctx context.Context, u *query.Use) (paths []string, e
 		return nil, err
 	}
 	conf, all := p.Conf, model.Split{}
-	conf.Execution, conf.Spec = model.ExecutionFused, model.JobSpec{NoFsync: true}
+	conf.Execution = model.ExecutionFused
 	if conf.StagingDir, err = os.MkdirTemp(j.config.TempDir, "lookup-"); err != nil {
 		return nil, err
 	}

@@ -172,9 +172,8 @@ func (j *Queries) checkConditions() error {
 		return u.err
 	}
 	return model.Failf(model.ReasonUser, "--new is refused, because Sluice cannot tell which directories the condition "+
-		"on %s excludes, and their files would count as read: compare the column itself with a constant, or with a "+
-		"subquery on a small input, in the WHERE of the SELECT that reads %s", model.NameSome(u.conditions[i].columns),
-		j.feed.Input)
+		"on %q excludes, and their files would count as read: compare the column itself with a constant, or with a "+
+		"subquery on a small input, in the WHERE of the SELECT that reads %s", u.conditions[i].columns[0], j.feed.Input)
 }
 
 func isDuckDB(err error) bool { return errors.As(err, new(*duckdb.Error)) }
