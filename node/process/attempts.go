@@ -3,12 +3,12 @@ package process
 import (
 	"context"
 	"errors"
-	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/executor/runner"
