@@ -56,8 +56,8 @@ var _ = addAdvice(
 					continue
 				}
 				s.months(column)
-				s.wantSparkToRead(s.must("convert in/m=1 1." + ending + " --mode overwrite"))
-				s.wantSparkToRead(s.must("convert in/m=2 2." + ending + " --mode overwrite"))
+				s.wantSparkToRead(s.must("convert in/m=1 a." + ending + " --mode overwrite"))
+				s.wantSparkToRead(s.must("convert in/m=2 b." + ending + " --mode overwrite"))
 				s.told("repartition '?." + ending + "' --merge-schema --out mart --mode overwrite").again("--type")
 				s.wantMicroseconds("mart", time)
 			}

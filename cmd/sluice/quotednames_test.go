@@ -88,7 +88,7 @@ func TestAnUnknownFunctionIsRefusedWithTheKnownOnes(t *testing.T) {
 	inEachOutput(t, func(o anyOutput) {
 		o.write("a.csv", twoTimes("ts"))
 		for _, term := range []string{"date_format(ts,'yyyy-MM')", "date_format(ts,'yy') as y,date_format(ts,'MM') as m",
-			"substr(ts,1,1)", "cast(ts as string) as s", "ts::varchar", "id % 16", "days(ts)", "'eu' as region",
+			"substr(ts,1,1)", "cast(ts as string) as s", "ts::varchar", "id % 16", "weeks(ts)", "'eu' as region",
 			"date(from_unixtime(id)) as dt", "date_trunc('week', ts) as w", "to_date(ts, 'yyyyMMdd')"} {
 			o.refused("repartition a.csv "+shell.Join("--partition-by", term)+o.to, exitUsage, "hour(ts)", "sluice query")
 		}

@@ -108,7 +108,7 @@ func (s *series) differAt(at int) bool {
 // isMade reports whether a program has made all that differs within the series.
 func (s *series) isMade() bool {
 	if p := &s.files[0]; len(s.files) == 1 && !s.isUnique() {
-		isFirst := s.words == "" && len(p.numbers) == 1 && s.numbersAt(0)[0] == 0
+		isFirst := (s.words == "" || deliveries().MatchString(s.words)) && len(p.numbers) == 1 && s.numbersAt(0)[0] <= 1
 		counts := isFirst || (s.mayHaveGaps && len(p.numbers) > 0)
 		return p.dates == "" && (counts || (p.has(ofCounter) && (s.hasDefaultWords() || Subset(p.name) != "")))
 	}

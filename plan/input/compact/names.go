@@ -147,6 +147,16 @@ func noteOnNames(left []string) model.Note {
 		"select or replace these files by name", units.Counted(len(left), "file"), slices.Min(left))
 }
 
+func refusalOfNames(left []string) model.Note {
+	if len(left) == 1 {
+		return model.CodeNamesKept.Notef("not compacted: %s, whose name is data, since programs may select or replace the "+
+			"file by it; to give it another name, add --drop-file-names", left[0])
+	}
+	return model.CodeNamesKept.Notef("not compacted: %s whose names are data, such as %s, since programs may select or "+
+		"replace files by such names; to merge them anyway, add --drop-file-names", units.Counted(len(left), "file"),
+		slices.Min(left))
+}
+
 // leaveNamed takes the files whose names would be lost out of a compaction that a user has started. Those that it would
 // have written again get a note, with which the command reports that files wait. The only such file of a
 // directory does not make it wait, unless it needs other columns: one more file does no harm.
@@ -181,9 +191,7 @@ func (s *Selection) leaveNamed(job *compiled.Job) {
 		s.notes = append(s.notes, noteOnNames(odd))
 	}
 	if len(data) > 0 {
-		s.notes = append(s.notes, model.CodeNamesKept.Notef("not compacted: %s whose names are data, such as %s, since "+
-			"programs may select or replace files by such names; to merge them anyway, add --drop-file-names",
-			units.Counted(len(data), "file"), slices.Min(data)))
+		s.notes = append(s.notes, refusalOfNames(data))
 	}
 	if len(ofHive) > 0 {
 		s.notes = append(s.notes, model.CodeNamesKept.Note(describeHiveNames(ofHive)))
