@@ -84,10 +84,10 @@ func TestWidenRewritesOnlyTheOldType(t *testing.T) {
 			compareRows(t, "the dataset",
 				duckRows(t, "SELECT id, k, n, typeof(n) FROM read_parquet("+files+", union_by_name = true) ORDER BY id"),
 				duckRows(t, "SELECT *, 'DOUBLE' FROM (VALUES (1, 'a', 3::DOUBLE), (2, 'b', 4), (3, 'b', NULL), (4, 'b', 2.5), (5, 'c', NULL)) ORDER BY 1"))
-			if left, err := filepath.Glob(out + "/*/o*.parquet"); err != nil || len(left) != 1 ||
-				filepath.Base(left[0]) != "other.parquet" {
-				t.Errorf("want only the file without the column, and these old files are left: %v, %v", left, err)
-			}
+			// Only in k=b does a name tell two files apart. The one without the column is not written again.
+			compareRows(t, "the files with old names and the column", duckRows(t, "SELECT parse_path(file_name)[-2], "+
+				"parse_filename(file_name), max(type) FILTER (name = 'n') FROM parquet_schema('"+out+"/*/o*.parquet') "+
+				"GROUP BY ALL ORDER BY ALL"), []string{"k=b|old.parquet|DOUBLE", "k=b|other.parquet|-"})
 		})
 	}
 }

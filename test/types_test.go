@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -111,5 +112,9 @@ func TestTextsWithSpecialCharactersInDirectoryNames(t *testing.T) {
 	if n := len(directories(dataFiles(t, j.out, 1))); n != 30 {
 		t.Errorf("%d directories, want 30: null and the empty text have the same directory", n)
 	}
-	mustSluice(t, "verify", in, j.out, "--where", "text <> ''")
+	verified := sluice(t, "verify", in, j.out)
+	verified.mustExit(t, 3)
+	if !strings.HasSuffix(strings.TrimSpace(verified.stderr), "values differ in text") {
+		t.Errorf("got %s, want a difference in the column text only: its empty texts have become null", verified)
+	}
 }

@@ -58,7 +58,8 @@ func TestNamesThatAreData(t *testing.T) {
 		"2024/03: 0 1 2", "2024/03: part-01 part-02", "2024/03: 59 60", "day=2024-03-01: 1 2 3",
 
 		// Writers.
-		"part.0 part.1 part.4 part.9", "data_0 data_7 data_19", "0 1 2", "0 part-00000-U.c000.zstd", "0_0_0 1_3_0 1_7_0",
+		"part.0 part.1 part.4 part.9", "data_0 data_7 data_19", "0 1 2", "1", "batch_1", "!7", "!store1",
+		"0 part-00000-U.c000.zstd", "0_0_0 1_3_0 1_7_0",
 		"00000008 00000009 0000000a", "0000_part_00 0003_part_00 0007_part_01", "orders0000_part_00 orders0005_part_00",
 		"data_U_013_1_0 data_U_203_7_0", "orders_0_0_0.snappy orders_0_5_0.snappy", "1_000000_000000 7_000012_000000",
 		"5_U_000000_000000-0 9_U_000017_000000-0", "00000-4-U-0-00001 00170-981-U-0-00003", "0-U-0 17-U-0",

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/sluice-engine/sluice/formats"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -89,7 +90,7 @@ type arrowSchemas struct {
 func (s *arrowSchemas) add(ctx context.Context, src record.Source, sc *arrow.Schema) error {
 	s.meta = commonMetadata(s.meta, sc.Metadata())
 	sc = record.Respelled(sc, lists.Of(s.columns, func(c arrowColumn) string { return c.Name }))
-	s.out.AddHeader(src.Name, record.Names(sc.Fields()))
+	s.out.AddHeader(src.Name, arrowlane.UniqueNames(sc.Fields()))
 	seen := map[string]int{}
 	for i, f := range sc.Fields() {
 		nth := seen[f.Name]

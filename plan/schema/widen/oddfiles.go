@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
 
-// keepOddFiles marks those of the files with an old type that keep their names: the only file of a directory whose name
+// keepOddFiles marks those of the files with an old type that keep their names: the only one of a directory whose name
 // is data, such as backfill.parquet. Each needs a task of its own, so the job loses its shuffle. If it cannot do
 // without one, no file is marked, and package loss refuses the job.
 func (w *widening) keepOddFiles(retyped []layout.File) {
@@ -22,17 +22,20 @@ func (w *widening) keepOddFiles(retyped []layout.File) {
 		return
 	}
 	all := lists.Of(w.old.Files, func(f layout.File) string { return f.RelPath })
-	isOdd := map[string]bool{}
-	for _, named := range names.NewDataset(job.Out, func() []string { return all }).DataAmong(all, 2) {
-		isOdd[named[0]] = len(named) == 1
+	isRetyped, pathOf := lists.Set(lists.Of(retyped, func(f layout.File) string { return f.Path })), map[string]string{}
+	for _, f := range w.old.Files {
+		pathOf[f.RelPath] = f.Path
 	}
-	isRetyped := lists.Set(lists.Of(retyped, func(f layout.File) string { return f.Path }))
-	odd := lists.Filter(w.old.Files, func(f layout.File) bool { return isOdd[f.RelPath] && isRetyped[f.Path] })
-	kept := lists.Of(odd, func(f layout.File) string { return f.RelPath })
-	if len(odd) == 0 || !names.CanKeep(kept, all, model.DirectoryColumns(job.PartitionBy)) {
+	var kept []string
+	for _, named := range names.NewDataset(job.Out, func() []string { return all }).DataAmong(all, 2) {
+		if named = lists.Filter(named, func(file string) bool { return isRetyped[pathOf[file]] }); len(named) == 1 {
+			kept = append(kept, named[0])
+		}
+	}
+	if len(kept) == 0 || !names.CanKeep(kept, all, model.DirectoryColumns(job.PartitionBy)) {
 		return
 	}
-	keeps := lists.Set(lists.Of(odd, func(f layout.File) string { return f.Path }))
+	keeps := lists.Set(lists.Of(kept, func(file string) string { return pathOf[file] }))
 	for i := range retyped {
 		retyped[i].KeepsName = keeps[retyped[i].Path]
 	}
