@@ -415,7 +415,7 @@ def test_each_input_can_have_its_schema() -> None:
     assert rows.to_pylist() == [{"zip": "80331", "city": "7"}]
     assert "city\n7\n" in query("select city from s", "--input s=shops.csv --schema x=1/s.sql")
     assert "exactly one file" in query(JOIN, f"{SHOPS} --schema o=o.sql --schema o=x=1/s.sql", 2)
-    assert "name the input of each file" in query(JOIN, f"{SHOPS} --schema o.sql --schema s=x=1/s.sql", 2)
+    assert "name the input of each value" in query(JOIN, f"{SHOPS} --schema o.sql --schema s=x=1/s.sql", 2)
 
 
 def test_a_late_value_widens_only_the_input_without_a_schema() -> None:

@@ -10,7 +10,7 @@ from .feeds import DATE_FORMATS
 
 WORD = r"""(?:'[^']*'|"[^"]*"|[^\s'"`;]*[^\s'"`,.:;])+"""
 # --on-bad-record is not among these options, because it does not load the value.
-OPTION = rf"(?:--widen|--merge-schema|--(?:type|select|date-format) (?!(?:or|and|to)\b){WORD})"
+OPTION = rf"(?:--widen|--merge-schema|--(?:type|select|date-format) (?!(?:or|and|to|makes)\b){WORD})"
 COMMAND = r"sluice (?:repartition|query|compact|convert) [^`\n]+"
 ADVICE = re.compile(rf"`({COMMAND})`|^ +({COMMAND})$|({OPTION}(?: (?:and )?{OPTION})*)", re.MULTILINE)
 # A job that lists its columns is told how to change that list.
@@ -66,5 +66,8 @@ def asks_for_other_sql(message: str, renames: dict[str, str]) -> bool:
     return bool(missed_names(message, renames) and re.search(r"\b(SQL|query)\b", message))
 
 
-def asks_for_one_unit(message: str) -> bool:
-    return all(word in message for word in ("took", "allowed", "seconds"))
+def units_to_convert(message: str) -> dict[str, int]:
+    """Returns the nanoseconds in the units of the two durations that meet; nothing for other messages."""
+    nanoseconds = {"": 10**9, "milli": 10**6, "micro": 1000, "nano": 1}
+    named = re.findall(r"column (took|allowed) of t, which has (\w*)seconds", message)
+    return {name: nanoseconds[prefix] for name, prefix in named} if len(named) == 2 else {}

@@ -18,7 +18,6 @@ from .feeds import Feed, File
 Rows = list[dict[str, Any]]
 Readers = dict[str, Callable[[], Rows]]
 
-NANOSECONDS = {"s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
 NEW = ["--new", "--settle", "0"]
 
 # Otherwise Polars warns that it lacks a faster plugin.
@@ -100,8 +99,8 @@ class PerInput(Directory):
 
 class Query(Directory):
     name = "query"
-    # Whether the user has been told to convert the durations that meet.
-    converts = False
+    # What turns the durations into nanoseconds, once a message has named their units. Later days are read in the same.
+    factors: dict[str, int] | None = None
 
     def job(self, day: int, paths: list[str]) -> list[str]:
         inputs = [word for path in (["landing"] if self.feed.new else paths) for word in ("--input", f"t={path}")]
@@ -111,14 +110,10 @@ class Query(Directory):
         return ["query", sql, *inputs, *self.target(), *self.mode(day), *order, "--memory-limit", "256MiB"]
 
     def sql(self, day: int, columns: list[str], status: str) -> str:
-        took, allowed = (self.in_nanoseconds(name) if self.converts else name for name in ("took", "allowed"))
+        took, allowed = (f"{name} * {self.factors[name]}" if self.factors else name for name in ("took", "allowed"))
         computed = [f"{took} > {allowed} as late", f"{took} + {allowed} as total"] * self.feed.computes
         where = " and ".join(self.feed.conditions(day, status))
         return f"select {', '.join(columns + computed)} from t" + f" where {where}" * bool(where)
-
-    def in_nanoseconds(self, name: str) -> str:
-        """Converts a duration from the unit of the first day, in which all later days have to be read."""
-        return f"{name} * {min(NANOSECONDS[file.columns[name].type.unit] for file in self.feed.days[0])}"
 
     def corrected_sql(self, day: int, files: list[File]) -> str:
         """Returns the query for files in which a column has been renamed."""

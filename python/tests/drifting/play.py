@@ -150,8 +150,8 @@ class Play:
         ways = list(advice.ways_on(message, renames))
         if isinstance(output, Query) and advice.asks_for_other_sql(message, renames):
             ways.append(["query", output.corrected_sql(self.day, files)])
-        if isinstance(output, Query) and advice.asks_for_one_unit(message):
-            output.converts = True
+        if isinstance(output, Query) and (factors := advice.units_to_convert(message)):
+            output.factors = factors
             ways.insert(0, output.job(self.day, [])[:2])
         if not ways:
             raise Fault(f"no advice{' for one job' * (output is not self.output)}", message)
