@@ -312,6 +312,23 @@ func TestAQueryRunsEveryInterval(t *testing.T) {
 	}
 }
 
+func TestTheOldQueryStillStopsAtARenamedColumn(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newQueryScene(t)
+	s.check(os.RemoveAll("landing"))
+	old := queryNew("select id, status from t where status is not null") + " --merge-schema"
+	s.write("landing/1.csv", "id,status\n1,paid\n")
+	s.must(old)
+	s.write("landing/2.csv", "id,state\n2,open\n")
+	s.must(queryNew("select id, state as status from t"))
+	s.write("landing/3.csv", "id\n3\n")
+	s.must(old)
+	s.write("landing/4.csv", "id,state\n4,paid\n")
+	s.wantSaid(call{env: s.env}.run(t, s.words(old)...), `if "state" is its new name`, true)
+	s.must(queryNew("select id, state as status from t"))
+	s.wantInMart("status", "1|paid", "2|open", "4|paid")
+}
+
 var _ = addAdvice(
 	advice{"a file that lacks a column of a query", "use that name in the query", func(s *scene) {
 		job := queryNew("select id, status from t")

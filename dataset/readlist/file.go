@@ -103,6 +103,9 @@ type Query struct {
 	Read []string `json:"read,omitempty"`
 	// Untyped are the paths of the leaves for which neither a file nor an option has shown a type.
 	Untyped []string `json:"untyped,omitempty"`
+	// Renamed are the columns that changed queries began to read when the files lost another one. To the earlier queries
+	// they stay new, or these would read nulls without a sign.
+	Renamed []string `json:"renamed,omitempty"`
 }
 
 // Run is a job that has committed a version.

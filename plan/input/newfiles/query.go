@@ -2,9 +2,12 @@ package newfiles
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/sluice-engine/sluice/dataset/contract"
 	"github.com/sluice-engine/sluice/dataset/readlist"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -76,10 +79,21 @@ func (q *Query) Remember(s *survey.Survey, read []string) (notes model.Notes, er
 	}
 	statements := lists.Of(q.Stages, func(s model.StageSpec) string { return s.SQL + s.Exec })
 	now.Statements = fmt.Sprintf("%016x", xxh3.HashString(fmt.Sprintf("%q", statements)))
-	if before := s.Landing.List.Queries[q.Input].Statements; before != "" && before != now.Statements {
+	before := s.Landing.List.Queries[q.Input]
+	now.Renamed = before.Renamed
+	if before.Statements != "" && before.Statements != now.Statements {
+		inFiles := unknown(before.Read, slices.Collect(maps.Keys(s.Schema.Input.ColumnsInPaths())))
+		hasLost := func(h []string) bool { return len(h) > 0 && len(unknown(inFiles, h)) > 0 }
+		if slices.ContainsFunc(s.Schema.Input.Headers(), hasLost) {
+			now.Renamed = slices.Concat(before.Renamed, unknown(read, s.Schema.Feed.Names()))
+		}
 		notes = model.Notes{model.CodeReadList.Note("the query has changed since the last job, and applies only to new " +
 			"files: the rows of earlier files stay as they are")}
 	}
 	s.Landing.Queries[q.Input] = now
 	return notes, nil
+}
+
+func unknown(columns []string, known contract.Header) []string {
+	return lists.Filter(columns, func(name string) bool { return !known.Has(name) })
 }

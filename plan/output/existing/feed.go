@@ -29,6 +29,7 @@ type Feed struct {
 	columns *schema.Schema
 	units   metadata.KeyValueMetadata // of the durations, periods and the like among columns
 	read    []string
+	renamed []string
 	widen   bool
 	// anyColumns states that no file has shown columns so far, so that no file can have the wrong ones.
 	anyColumns bool
@@ -38,8 +39,8 @@ type Feed struct {
 
 // OfFeed returns the columns that a read list has for an input, with the types that a job gives them.
 func OfFeed(input string, q readlist.Query, job *compiled.Job) (f *Feed, err error) {
-	f = &Feed{name: "the feed " + input, read: q.Read, widen: job.Widen, untyped: lists.Set(q.Untyped),
-		anyColumns: len(q.Columns) == 0 || job.Schema != ""}
+	f = &Feed{name: "the feed " + input, read: q.Read, renamed: q.Renamed, widen: job.Widen,
+		untyped: lists.Set(q.Untyped), anyColumns: len(q.Columns) == 0 || job.Schema != ""}
 	if f.anyColumns {
 		f.columns, err = contract.SchemaOf(nil)
 	} else {
@@ -56,6 +57,9 @@ func LeafPath(leaf *schema.Column) string { return strings.ToLower(description.P
 
 // Names returns the columns that the files have had.
 func (f *Feed) Names() contract.Header { return parquet.ColumnNames(f.columns) }
+
+// KnownNames returns those of Names that cannot be the new name of another one.
+func (f *Feed) KnownNames() contract.Header { return lists.Without(f.Names(), f.renamed) }
 
 // Typed reports for each LeafPath whether a file or an option has shown a type. f may be nil.
 func (f *Feed) Typed() map[string]bool {

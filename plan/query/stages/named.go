@@ -39,8 +39,8 @@ func (j *Queries) checkNamedColumns(ctx context.Context) error {
 				return err
 			}
 			needs.MergeSchema = needs.MergeSchema || stored.AddsColumns
-			earlier = j.feed.files.Schema.Feed.Names()
-			if err := j.checkErased(ctx, earlier); err != nil {
+			earlier = j.feed.files.Schema.Feed.KnownNames()
+			if err := j.checkErased(ctx, j.feed.files.Schema.Feed.Names()); err != nil {
 				return err
 			}
 		}

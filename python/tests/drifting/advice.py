@@ -10,7 +10,7 @@ from .feeds import DATE_FORMATS
 
 WORD = r"""(?:'[^']*'|"[^"]*"|[^\s'"`;]*[^\s'"`,.:;])+"""
 # --on-bad-record is not among these options, because it does not load the value.
-OPTION = rf"(?:--widen|--merge-schema|--(?:type|select|date-format) (?!(?:or|and|to|makes)\b){WORD})"
+OPTION = rf"(?:--widen(?!:)|--merge-schema|--(?:type|select|date-format) (?!(?:or|and|to|makes)\b){WORD})"
 COMMAND = r"sluice (?:repartition|query|compact|convert) [^`\n]+"
 ADVICE = re.compile(rf"`({COMMAND})`|^ +({COMMAND})$|({OPTION}(?: (?:and )?{OPTION})*)", re.MULTILINE)
 # A job that lists its columns is told how to change that list.
@@ -32,7 +32,7 @@ def ways_on(message: str, renames: dict[str, str]) -> Iterator[list[str]]:
     for term in TERM.findall(message):
         now = {old: new for new, old in missed.items()}
         new, old = term.split(" as ")
-        if new != "NEW" or old in now:
+        if old in now:
             yield ["--select", f"{now[old]} as {old}" if new == "NEW" else term]
     for match in ADVICE.finditer(message):
         words = [word for word in shlex.split(match[match.lastindex or 0]) if word != "and"]
@@ -64,6 +64,11 @@ def missed_names(message: str, renames: dict[str, str]) -> dict[str, str]:
 
 def asks_for_other_sql(message: str, renames: dict[str, str]) -> bool:
     return bool(missed_names(message, renames) and re.search(r"\b(SQL|query)\b", message))
+
+
+def columns_to_erase(message: str) -> list[str]:
+    """Returns the stored columns that the query of an upsert has to set to null itself."""
+    return re.findall(r'lack column "(\w+)".*add the column to the query, as NULL', message)
 
 
 def units_to_convert(message: str) -> dict[str, int]:

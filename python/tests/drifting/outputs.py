@@ -115,13 +115,14 @@ class Query(Directory):
         where = " and ".join(self.feed.conditions(day, status))
         return f"select {', '.join(columns + computed)} from t" + f" where {where}" * bool(where)
 
-    def corrected_sql(self, day: int, files: list[File]) -> str:
-        """Returns the query for files in which a column has been renamed."""
+    def corrected_sql(self, day: int, files: list[File], erased: list[str]) -> str:
+        """Returns the query for files in which a column has been renamed, and which lack the erased ones."""
         now = {old: new for file in files for new, old in self.feed.renames(file).items()}
         names = self.feed.listed or dict.fromkeys(n.lower() for file in files for n in self.feed.as_meant(file).columns)
         columns = [f"{now[name]} as {name}" if name in now else name for name in names]
+        nulls = [f"NULL as {name}" for name in erased]
         of_path = ["dt"] * (self.feed.closes_days and not self.feed.listed)
-        return self.sql(day, ["id", *columns, *of_path], now.get("status", "status"))
+        return self.sql(day, ["id", *columns, *of_path, *nulls], now.get("status", "status"))
 
 
 # DuckDB reads tables only with extensions that it would have to download, so the format's own library takes its place.

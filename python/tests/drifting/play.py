@@ -148,8 +148,9 @@ class Play:
     def way_on(self, output: Directory, message: str, files: list[File], tried: list[list[str]]) -> list[str]:
         renames = {new: old for file in files for new, old in self.feed.renames(file).items()}
         ways = list(advice.ways_on(message, renames))
-        if isinstance(output, Query) and advice.asks_for_other_sql(message, renames):
-            ways.append(["query", output.corrected_sql(self.day, files)])
+        erased = advice.columns_to_erase(message)
+        if isinstance(output, Query) and (erased or advice.asks_for_other_sql(message, renames)):
+            ways.append(["query", output.corrected_sql(self.day, files, erased)])
         if isinstance(output, Query) and (factors := advice.units_to_convert(message)):
             output.factors = factors
             ways.insert(0, output.job(self.day, [])[:2])
@@ -162,7 +163,8 @@ class Play:
     def read(self, output: Directory, files: list[File], waiting: list[File] | None = None) -> Table:
         """Checks that each reader finds the true rows of some files. A waiting file may be there, but only as a whole."""
         names = {frozenset(map(str.lower, self.feed.as_meant(file).columns)) for file in files + (waiting or [])}
-        by_name = output is self.output and len(names) > 1 and any("--merge-schema" in way for way in self.followed)
+        differ = len(names) > 1 or (self.feed.ending == "jsonl" and any(file.renamed for file in waiting or []))
+        by_name = output is self.output and differ and any("--merge-schema" in way for way in self.followed)
         tables: list[Table] = []
         for reader, rows in (output.readers(by_name) or {"the output": list}).items():
             who = f"{reader} on {output.name}"
