@@ -46,7 +46,8 @@ func TestAnUpdateChangesNothingThatItDoesNotName(t *testing.T) {
 			in := writeSamples(t, all)
 			layouts := [][]string{nil, {"day(" + nameOf(sample{name: "TIMESTAMP(micros, UTC)"}) + ")"}}
 			partitions := lists.Filter(all, func(s sample) bool {
-				return s.name != "BYTE_ARRAY" && l.accepts(s, "c") // a query reads names as text, which must be UTF-8
+				// A query reads names as text, which must be UTF-8. A task stops at digits that a name would lose.
+				return s.name != "BYTE_ARRAY" && s.name != "INT96 with nanoseconds" && l.accepts(s, "c")
 			})
 			groups := make([][]string, 5) // as many as there are decimals, of which an Iceberg table gets only one
 			for i, s := range partitions {
