@@ -329,6 +329,17 @@ func TestTheOldQueryStillStopsAtARenamedColumn(t *testing.T) {
 	s.wantInMart("status", "1|paid", "2|open", "4|paid")
 }
 
+func TestTheAdviceNamesTheColumnThatLooksRenamed(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newQueryScene(t)
+	s.check(os.RemoveAll("landing"))
+	job := queryNew("select id, status, email from t")
+	s.write("landing/1.csv", "id,status,email\n1,paid,a\n")
+	s.must(job)
+	s.write("landing/2.csv", "id,order_email\n2,b\n")
+	s.wantSaid(call{env: s.env}.run(t, s.words(job)...), `"email" of the query: if "order_email" is its new name`, true)
+}
+
 var _ = addAdvice(
 	advice{"a file that lacks a column of a query", "use that name in the query", func(s *scene) {
 		job := queryNew("select id, status from t")

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -94,6 +95,10 @@ func (n *Needs) Check(file string, h Header) error {
 		return nil
 	}
 	first := lacked[max(required, 0)]
+	looksRenamed := func(c Need) bool { return resembling(c.Column, added) != "" }
+	if i := slices.IndexFunc(lacked, looksRenamed); i >= 0 && required < 0 {
+		first = lacked[i]
+	}
 	advice := []string{"add it"}
 	if len(added) > 0 {
 		advice[0] = n.adviseRename(first, added)
@@ -118,13 +123,22 @@ func quoted(names []string) model.Values {
 	return model.Values(strings.Join(lists.Of(names, strconv.Quote), "\n"))
 }
 
+// resembling returns the name that is spelled nearly as a column, or contains it; "" if there is none.
+func resembling(column string, names []string) string {
+	if name, ok := nearest.Of(column, names); ok {
+		return name
+	}
+	for _, name := range names {
+		if strings.Contains(strings.ToLower(name), strings.ToLower(column)) {
+			return name
+		}
+	}
+	return ""
+}
+
 // adviseRename returns the advice for a column that may be one of the new ones.
 func (n *Needs) adviseRename(c Need, added []string) string {
-	name, ok := nearest.Of(c.Column, added)
-	if !ok {
-		contains := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(c.Column)) }
-		name = added[max(slices.IndexFunc(added, contains), 0)]
-	}
+	name := cmp.Or(resembling(c.Column, added), added[0])
 	term := inTerm(name) + " as " + inTerm(c.Column)
 	var how string
 	switch i := slices.Index(n.Select, c.Column); {
