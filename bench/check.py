@@ -5,6 +5,7 @@
     check.py content DIR LIKE [KEY]
     check.py order DIR COLUMN
     check.py describe DIR
+    check.py chunks DIR
 
 Each prints one JSON document.
 
@@ -17,7 +18,7 @@ of one directory, in order of name, that overlap on it. `describe` prints what t
 scenario filters by: see there. `values` is `content` for any format, with the columns and
 their types as JSON. If ORDER names columns, it also hashes the sequence of their values, through the
 files in order of name. If TOGETHER names a column, it counts the values that are in several
-partitions: directories if the files have any, or else files.
+partitions: directories if the files have any, or else files. `chunks` counts rows, row groups and column chunks.
 """
 
 from __future__ import annotations
@@ -139,8 +140,15 @@ def describe(directory: str) -> Answer:
     return {"start": start, "end": end, "device": device}
 
 
+def chunks(directory: str) -> Answer:
+    groups, count = connect().execute(
+        f"SELECT count(DISTINCT (file_name, row_group_id)), count(*) FROM parquet_metadata('{directory}/**/*.parquet')"
+    ).fetchone()
+    return rows(directory) | {"row groups": groups, "chunks": count}
+
+
 if __name__ == "__main__":
     verb, *arguments = sys.argv[1:]
     verbs: dict[str, Callable[..., Answer]] = {
-        "rows": rows, "content": content, "values": values, "order": order, "describe": describe}
+        "rows": rows, "content": content, "values": values, "order": order, "describe": describe, "chunks": chunks}
     print(json.dumps(verbs[verb](*arguments)))

@@ -180,9 +180,13 @@ def costs(results: Mapping[str, Result], build: str) -> str:
                          map(cells, ("cpu", "wall", "size")), 2)
 
 
+def other_builds(results: Mapping[str, Result]) -> list[str]:
+    return list(dict.fromkeys(name for result in results.values() for name in result.runs if commits.is_build(name)))
+
+
 def against_builds(results: Mapping[str, Result]) -> list[str]:
     parts = []
-    for build in dict.fromkeys(name for result in results.values() for name in result.runs if commits.is_build(name)):
+    for build in other_builds(results):
         found = {job: result.ratio(build, SLUICE, "cpu") for job, result in results.items()}
         rows = ([job, result.median(SLUICE, "cpu"), result.median(build, "cpu"), result.spread(build, SLUICE, "cpu"),
                  result.ratio(build, SLUICE, "wall"), f"{result.ratio(build, SLUICE, 'size'):.3f}",

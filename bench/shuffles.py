@@ -111,8 +111,18 @@ def against_peers(results: Mapping[str, Result]) -> list[str]:
     return parts
 
 
+def by_kind(results: Mapping[str, Result]) -> list[str]:
+    """A compaction can copy its input and keeps its size, so it has other goals than the jobs that move rows."""
+    compactions = {job: result for job, result in results.items() if "-compacted`" in job}
+    others = {job: result for job, result in results.items() if job not in compactions}
+    return [part for build in everyday.other_builds(results) if compactions and others
+            for title, some in (("The compactions, which keep their codec:", compactions), ("The others:", others))
+            for part in (title, everyday.costs(some, build))]
+
+
 def against_builds(results: Mapping[str, Result]) -> list[str]:
     measured, estimated = map(everyday.against_builds, divide(results))
+    measured += by_kind(divide(results)[0])
     return measured + ([f"The estimates for {MANY_CORES} cores:", *estimated] if estimated else [])
 
 
@@ -122,7 +132,7 @@ def main() -> None:
                         f"({', '.join(OPERATIONS)}), or single jobs such as narrow-sorted")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--size", type=float, default=1, help="a factor for the number of rows")
-    parser.add_argument("--estimates", type=int, default=1, help=f"pairs for {MANY_CORES} cores; 0 leaves them out")
+    parser.add_argument("--estimates", type=int, default=0, help=f"pairs for {MANY_CORES} cores; 0 leaves them out")
     parser.add_argument("--keep", action="store_true", help="leave the tables on the disk, for a profile")
     parser.add_argument("--list", action="store_true", help="only print the columns and the programs of each job")
     options = everyday.parse_options(parser, pairs=2)
