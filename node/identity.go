@@ -43,7 +43,7 @@ func openIdentity(fsys vfs.FS, dir string) (*identity, error) {
 	if dir == "" {
 		return nil, model.Failf(model.ReasonUser, "--data-dir is empty: give a directory for the journal")
 	}
-	if err := fsys.MkdirAll(dir); err != nil {
+	if err := vfs.MkdirAll(fsys, dir); err != nil {
 		return nil, model.Failf(model.ReasonUser,
 			"--data-dir %s: %w: give a directory that this user can write to, on a disk that survives a restart of the machine",
 			dir, err)

@@ -13,12 +13,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"os"
 	"path/filepath"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Format is the version of the file layout. Files with another version are refused.
@@ -46,7 +47,7 @@ type Journal struct {
 
 // Open opens or creates the journal at path. The error is ErrLocked if another process has opened it.
 func Open(path string) (*Journal, error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+	if err := vfs.MkdirAll(vfs.OS, filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: 200 * time.Millisecond, NoFreelistSync: true})

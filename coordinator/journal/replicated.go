@@ -19,6 +19,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // ErrNotLeading reports that this server is not, or no longer, the leader. Appended entries may be durable or not; the
@@ -141,7 +142,7 @@ func OpenReplicated(c ReplicatedConfig) (*Replicated, error) {
 }
 
 func openStores(c ReplicatedConfig) (*raftboltdb.BoltStore, raft.SnapshotStore, error) {
-	if err := os.MkdirAll(c.Dir, 0o777); err != nil {
+	if err := vfs.MkdirAll(vfs.OS, c.Dir); err != nil {
 		return nil, nil, fmt.Errorf("journal: %w", err)
 	}
 	path := filepath.Join(c.Dir, "log.db")
@@ -158,6 +159,9 @@ func openStores(c ReplicatedConfig) (*raftboltdb.BoltStore, raft.SnapshotStore, 
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(c.Dir, keptSnapshots, newLogger(c.Log))
 	if err == nil {
 		err = removeUnfinished(filepath.Join(c.Dir, "snapshots"))
+	}
+	if err == nil {
+		err = vfs.OS.SyncDir(c.Dir) // the libraries do not sync the names of the log and of the snapshots' directory
 	}
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("journal %s: %w", c.Dir, err), store.Close())

@@ -59,7 +59,7 @@ func Prepare(ctx context.Context, fsys vfs.FS, o Order) (c *Claim, p Prepared, e
 	if o.Out, created, err = findOutput(fsys, o.Out); err != nil {
 		return nil, p, err
 	}
-	if err := fsys.MkdirAll(o.Out); err != nil {
+	if err := vfs.MkdirAll(fsys, o.Out); err != nil {
 		return nil, p, outputError(o.Out, err)
 	}
 	l := places{fs: fsys, job: o.Job, out: o.Out}

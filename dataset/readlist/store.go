@@ -191,7 +191,7 @@ func (s Store) write(ctx context.Context, dir, name string, body []byte) error {
 	if err := storage.AwaitChecks(ctx); err != nil { // the list of an output in a bucket can be on a disk
 		return err
 	}
-	if err := s.files().MakeDurableDir(dir); err != nil {
+	if err := s.files().MakeDir(dir); err != nil {
 		return err
 	}
 	if _, err := s.files().Write(ctx, dir+"/"+name, body, ""); !smallfile.IsChanged(err) {

@@ -59,9 +59,12 @@ func (e *embedded) markNew(id model.JobID) error {
 	return err
 }
 
-// mark lets Resume find the job, also after a power failure.
+// mark lets Resume find the job, also after a power failure. The name of its directory is not synced before, because
+// a short job does not need it.
 func (e *embedded) mark(id model.JobID, file *JobFile) error {
-	return errors.Join(file.note(vfs.OS, e.space.Dirs()[0]), e.space.SetCluster(string(id)), e.results.setJob(id))
+	dir := e.space.Dirs()[0]
+	return errors.Join(vfs.OS.SyncDir(filepath.Dir(dir)), file.note(vfs.OS, dir), e.space.SetCluster(string(id)),
+		e.results.setJob(id))
 }
 
 // harden lets a running job be resumed after a power failure. The journal does not wait for the disk of the output, so

@@ -172,6 +172,7 @@ func TestAShortJobWaitsForAtMostTenSyncsInARow(t *testing.T) {
 						spec.Out += ".parquet"
 					}
 					o := options(t)
+					o.TempDirs = []string{t.TempDir()} // only the first job in a directory creates and syncs it
 					o.JobFile = NewJobFile("job.yaml", nil)
 					clear(d.ticks)
 					j.run(o, spec)

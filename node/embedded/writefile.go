@@ -21,7 +21,7 @@ import (
 // writeFile calls write with a new file, which gets the name to when it is complete and durable. An existing file with
 // this name is an error, unless it is to be replaced: then the new file has its owner and permissions.
 func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error) error {
-	if err := fsys.MkdirAll(filepath.Dir(to)); err != nil {
+	if err := vfs.MkdirAll(fsys, filepath.Dir(to)); err != nil {
 		return err
 	}
 	tmp := hiddenName(to)
@@ -46,7 +46,7 @@ func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error
 func moveFile(fsys vfs.FS, from, to string, replace bool) (moved bool, err error) {
 	tmp := hiddenName(to)
 	dir := filepath.Dir(to)
-	if fsys.MkdirAll(dir) != nil || !canMove(fsys, filepath.Dir(from), dir) {
+	if vfs.MkdirAll(fsys, dir) != nil || !canMove(fsys, filepath.Dir(from), dir) {
 		return false, nil //nolint:nilerr // the copy reports the error if it has the same cause
 	}
 	if replace { // while no other user can reach the file

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
-	"github.com/sluice-engine/sluice/storage/smallfile"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // concealStaging hides the staged files of a job in a directory from those who cannot read the files that it replaces.
@@ -31,8 +31,7 @@ func (w *Work) concealList(ctx context.Context, dir, out string) error {
 		return nil
 	}
 	if _, err := w.FS.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		files := smallfile.Store{FS: w.FS}
-		if files.MakeDurableDir(dir) != nil {
+		if vfs.MkdirAll(w.FS, dir) != nil {
 			return nil //nolint:nilerr // the draft reports it, with advice
 		}
 	} else if err != nil || !readlist.IsDefaultDir(dir) {

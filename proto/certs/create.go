@@ -68,7 +68,7 @@ func save(write func(vfs.FS, string, []byte) error, fsys vfs.FS, name string, co
 // Create writes a CA and a certificate for each name to a directory. It keeps the files that are there, so a second
 // call makes only those that are missing. Keys can be read only by their owner.
 func Create(fsys vfs.FS, dir string, now time.Time, days int) (made []Made, err error) {
-	if err := fsys.MkdirAll(dir); err != nil {
+	if err := vfs.MkdirAll(fsys, dir); err != nil {
 		return nil, err
 	}
 	i, err := openCA(fsys, dir, now, days)

@@ -34,7 +34,7 @@ func openOutput(fsys vfs.FS, dir string, files int) (*output, error) {
 		return nil, err
 	}
 	if missing {
-		if err := fsys.MkdirAll(dir); err != nil {
+		if err := vfs.MkdirAll(fsys, dir); err != nil {
 			return nil, fmt.Errorf("--out %s: creating the directory: %w", dir, err)
 		}
 	}

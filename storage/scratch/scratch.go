@@ -135,7 +135,7 @@ func makeRun(fsys vfs.FS, temp, name string) (*run, error) {
 		if err := makeOwn(temp); err != nil {
 			return nil, err
 		}
-	} else if err := fsys.MkdirAll(temp); err != nil {
+	} else if err := vfs.MkdirAll(fsys, temp); err != nil { // it can get the journal of a job
 		return nil, err
 	}
 	dir := filepath.Join(temp, name)

@@ -163,17 +163,3 @@ func (d disk) removeEmpty(_ context.Context, dir string, levels int) error {
 	}
 	return nil
 }
-
-// makeDurableDir syncs the parent of a directory that exists, too: its creator may have died before the sync.
-func (d disk) makeDurableDir(dir string) error {
-	err := d.store.FS.Mkdir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err = d.makeDurableDir(filepath.Dir(dir)); err == nil {
-			err = d.store.FS.Mkdir(dir)
-		}
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return d.store.FS.SyncDir(filepath.Dir(dir))
-}

@@ -211,18 +211,10 @@ func (s *Store) RemoveEmpty(ctx context.Context, dir string, levels int) error {
 	return m.removeEmpty(ctx, name, levels)
 }
 
-// MakeDir creates a directory and those above it. A bucket needs none.
+// MakeDir creates a directory and those above it durably. A bucket needs none.
 func (s *Store) MakeDir(dir string) error {
 	if _, remote := storage.FromPath(dir); remote {
 		return nil
 	}
-	return s.FS.MkdirAll(dir)
-}
-
-// MakeDurableDir is MakeDir for a directory that must exist after a crash of the machine.
-func (s *Store) MakeDurableDir(dir string) error {
-	if _, remote := storage.FromPath(dir); remote {
-		return nil
-	}
-	return disk{s}.makeDurableDir(dir)
+	return vfs.MkdirAll(s.FS, dir)
 }

@@ -78,7 +78,7 @@ func TestAFileHasWhatWasWrittenLast(t *testing.T) {
 func TestListings(t *testing.T) {
 	onEachMedium(t, func(t *testing.T, s *Store, dir string) {
 		ctx := t.Context()
-		check(t, s.MakeDurableDir(dir+"/log/a-dir"))
+		check(t, s.MakeDir(dir+"/log/a-dir"))
 		for _, name := range []string{"log/a2", "log/a1", "log/b", "log/a-dir/a3", "log-other"} {
 			check(t, s.Replace(ctx, dir+"/"+name, []byte(name)))
 		}

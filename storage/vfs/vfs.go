@@ -49,6 +49,7 @@ type FS interface {
 	Exchange(a, b string) error
 	Remove(name string) error
 	RemoveAll(name string) error
+	// MkdirAll syncs nothing, which suits temporary directories. The function MkdirAll is for all others.
 	MkdirAll(name string) error
 	// Mkdir fails with fs.ErrExist if the name exists.
 	Mkdir(name string) error

@@ -66,7 +66,7 @@ func (d *directory) make() error {
 		}
 		d.created = up
 	}
-	if err := d.fs.MkdirAll(filepath.Dir(d.dir)); err != nil {
+	if err := vfs.MkdirAll(d.fs, filepath.Dir(d.dir)); err != nil {
 		return err
 	}
 	if err := d.fs.MkdirPrivate(d.dir); err != nil {

@@ -28,7 +28,7 @@ type localStaging struct {
 func (l localStaging) Dir() string { return filepath.Join(controlDir(l.out), "stage-"+string(l.job)) }
 
 func (l localStaging) Prepare(context.Context) error {
-	return table.WhileRemoved(func() error { return l.store.FS.MkdirAll(l.Dir()) })
+	return table.WhileRemoved(func() error { return vfs.MkdirAll(l.store.FS, l.Dir()) })
 }
 
 func (l localStaging) Files(_ context.Context, manifests []model.ManifestRef) ([]model.StagedFile, error) {

@@ -140,7 +140,7 @@ func TakeTurn(ctx context.Context, fsys vfs.FS, n *layout.Neighbours) io.Closer 
 	} else if n.File == "" { // its claim has excluded the other jobs
 		return nil
 	}
-	if !n.IsFirst || storage.IsURL(dir) || fsys.MkdirAll(dir) != nil {
+	if !n.IsFirst || storage.IsURL(dir) || vfs.MkdirAll(fsys, dir) != nil {
 		return nil
 	}
 	for begin := time.Now(); ; {

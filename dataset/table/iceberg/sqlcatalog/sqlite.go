@@ -12,6 +12,8 @@ import (
 
 	// Its package for database/sql would register the name sqlite3, and end a program that has another such driver.
 	"github.com/ncruces/go-sqlite3"
+
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // sqliteFile is the absolute path of a database.
@@ -39,7 +41,7 @@ func (f sqliteFile) open(ctx context.Context, create bool) (connection, error) {
 	flags := sqlite3.OPEN_READWRITE // a protected file is opened for reading
 	if create {
 		flags |= sqlite3.OPEN_CREATE
-		if err := os.MkdirAll(filepath.Dir(string(f)), 0o777); err != nil {
+		if err := vfs.MkdirAll(vfs.OS, filepath.Dir(string(f))); err != nil {
 			return nil, err
 		}
 	} else if _, err := os.Stat(string(f)); errors.Is(err, fs.ErrNotExist) {
