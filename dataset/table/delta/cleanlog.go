@@ -26,7 +26,7 @@ const longLog = 1000
 
 // logNote returns table.Snapshot.LogNote. A log that still has its first commit has never been cleaned.
 func (s *state) logNote(ctx context.Context) string {
-	if s.version < longLog || s.metadata.Configuration.is(cleanupProperty, "false") {
+	if s.version < longLog || s.metadata.Configuration.is(cleanupProperty, "false") || s.protectedBefore() > 0 {
 		return ""
 	}
 	sizes, err := s.t.store.Sizes(ctx, []string{s.t.inLog(versionName(0, commitEnding))})
@@ -35,6 +35,16 @@ func (s *state) logNote(ctx context.Context) string {
 	}
 	return fmt.Sprintf("the log has more than %s commits, and keeps all of them: --clean-log with --expire-snapshots "+
 		"removes those that are older than %s, by default 30 days", units.Count(longLog), logRetentionProperty)
+}
+
+// protectedBefore returns the version before which the log must not be cleaned in steps, or 0. Its checkpoints hide
+// commits with a dropped feature from the readers that lack it (Delta's RFC "Checkpoint Protection").
+func (s *state) protectedBefore() int64 {
+	properties := s.metadata.Configuration
+	if !s.protocol.has(checkpointProtection) || properties.get(protectionProperty) == "" {
+		return 0
+	}
+	return max(properties.number(protectionProperty, s.version), 0) // an invalid value protects the whole log
 }
 
 // cleanedTooEarly returns a warning if other writers may remove commits before their files have reached an age.
@@ -99,6 +109,11 @@ func (s *state) cutoff(ctx context.Context, l *listing, e *expiry,
 	if properties.is(cleanupProperty, "false") {
 		return 0, model.Notes{model.CodeExpiry.Notef("the log is not cleaned: the table has %s=false", cleanupProperty)}, nil
 	}
+	// The protected part may be removed only all at once, and a crash can interrupt any removal.
+	if protected := s.protectedBefore(); l.hasBefore(protected) {
+		return 0, model.Notes{model.CodeExpiry.Notef("the log is not cleaned: the feature %s protects its versions "+
+			"before %d. Sluice cleans it again when Spark has removed those", checkpointProtection, protected)}, nil
+	}
 	retention, err := properties.interval(logRetentionProperty, defaultLogRetention)
 	if err != nil {
 		return 0, model.Notes{model.CodeExpiry.Notef("the log is not cleaned: %v", err)}, nil // the files have expired
@@ -142,6 +157,12 @@ func (s *state) cutoff(ctx context.Context, l *listing, e *expiry,
 				"the job if it has died", last, quote.Word(s.t.root)))
 	}
 	return version, notes, nil
+}
+
+// hasBefore reports whether the log has a commit or a checkpoint before a version.
+func (l *listing) hasBefore(version int64) bool {
+	return (len(l.commits) > 0 && l.commits[0].version < version) ||
+		(len(l.checkpoints) > 0 && l.checkpoints[0].version < version)
 }
 
 // checkpointUpTo returns the newest version up to one that has a checkpoint, or 0.

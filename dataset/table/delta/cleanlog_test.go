@@ -347,3 +347,26 @@ func TestALogThatNoCheckpointEndsGetsANote(t *testing.T) {
 		}
 	}
 }
+
+func TestAProtectedLogIsWrittenAndNotCleaned(t *testing.T) {
+	testpart.Only(t, "gate")
+	f := newFeed(t, `"delta.logRetentionDuration":"interval 2 days"`, &memstore.Store{})
+	f.days(12, table.Overwrite)
+	f.commit(protocolWith("", `"checkpointProtection"`), plainMetadata(
+		`"delta.logRetentionDuration":"interval 2 days","delta.requireCheckpointProtectionBeforeVersion":"13"`))
+	f.days(32, table.Overwrite)
+	e := f.expire(cleaning, 0)
+	f.expectOldest(0)
+	f.expectDataFiles(9)
+	f.expectFiles("", "f44")
+	if !strings.Contains(fmt.Sprint(e.Notes), "checkpointProtection") {
+		t.Errorf("expected a note that names the feature, got %v", e.Notes)
+	}
+
+	for version := range int64(20) { // as Spark does, all at once
+		f.must(f.store.Remove(t.Context(), f.inLog(versionName(version, commitEnding)),
+			f.inLog(versionName(version, checkpointEnding))))
+	}
+	f.expire(cleaning, 0)
+	f.expectOldest(30)
+}

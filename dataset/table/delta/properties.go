@@ -24,6 +24,7 @@ const (
 	mappingProperty            = "delta.columnMapping.mode"
 	maxIDProperty              = "delta.columnMapping.maxColumnId"
 	prefixLengthProperty       = "delta.dataSkippingStringPrefixLength"
+	protectionProperty         = "delta.requireCheckpointProtectionBeforeVersion"
 	retentionProperty          = "delta.deletedFileRetentionDuration"
 	rowIDProperty              = "delta.rowTracking.materializedRowIdColumnName"
 	rowTrackingProperty        = "delta.enableRowTracking"

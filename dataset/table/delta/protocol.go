@@ -28,6 +28,8 @@ const (
 	rowTracking       = "rowTracking"
 	inCommitTimestamp = "inCommitTimestamp"
 	clustering        = "clustering"
+	// checkpointProtection remains when Spark drops another feature. It restricts only the cleaning of the log.
+	checkpointProtection = "checkpointProtection"
 )
 
 // readerFeatures are the features for readers and writers that Sluice implements. A preview has the same rules as its
@@ -54,10 +56,11 @@ func featureOfType(name string) string {
 	return ""
 }
 
-// writerFeatures are the features only for writers that Sluice implements. Those of the second line restrict new rows:
+// writerFeatures are the features only for writers that Sluice implements. Those of the last line restrict new rows:
 // see definition.checkNewRows.
 var writerFeatures = []string{"appendOnly", "changeDataFeed", "domainMetadata", inCommitTimestamp, rowTracking,
-	clustering, "invariants", "checkConstraints", "generatedColumns", "identityColumns", "allowColumnDefaults"}
+	clustering, checkpointProtection,
+	"invariants", "checkConstraints", "generatedColumns", "identityColumns", "allowColumnDefaults"}
 
 // impliedFeatures are the features that each writer version below listingWriter adds to those of the version before.
 var impliedFeatures = [listingWriter][]string{

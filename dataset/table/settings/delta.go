@@ -33,8 +33,7 @@ var Delta = List{Prefixes: []string{"delta."}, Settings: slices.Concat([]Setting
 	{Names: "delta.enableIcebergCompatV* delta.enableIcebergWriterCompatV* delta.universalFormat.iceberg.* " +
 		"delta.universalFormat.config.* delta.coordinatedCommits.commitCoordinatorConf-preview " +
 		"delta.coordinatedCommits.tableConf-preview delta.redirectReaderWriter-preview delta.redirectWriterOnly-preview " +
-		"delta.enableAdaptiveMetadata delta.enableMaterializePartitionColumnsFeature " +
-		"delta.requireCheckpointProtectionBeforeVersion", Treatment: Refused,
+		"delta.enableAdaptiveMetadata delta.enableMaterializePartitionColumnsFeature", Treatment: Refused,
 		Effect: "only if the protocol has the [feature](#delta-features) to which the property belongs"},
 
 	{Names: "delta.setTransactionRetentionDuration", Treatment: Noted, When: Keys, Severity: model.SeverityWarning,
@@ -56,8 +55,8 @@ var Delta = List{Prefixes: []string{"delta."}, Settings: slices.Concat([]Setting
 		"delta.enableFullRetentionRollback delta.logCompactionInterval delta.sampleRetentionDuration " +
 		"delta.dropFeatureTruncateHistory.retentionDuration", Treatment: Noted,
 		Effect: "Sluice compacts no commits, and `--clean-log` keeps checkpoints as long as their commits"},
-	{Names: "delta.logRetentionDuration delta.enableExpiredLogCleanup", Treatment: Honoured,
-		Effect: "they limit `--clean-log`"},
+	{Names: "delta.logRetentionDuration delta.enableExpiredLogCleanup delta.requireCheckpointProtectionBeforeVersion",
+		Treatment: Honoured, Effect: "they limit `--clean-log`"},
 
 	{Names: "delta.targetFileSize", Treatment: Honoured, Effect: targetEffect},
 	{Names: "delta.dataSkippingNumIndexedCols delta.dataSkippingStatsColumns delta.dataSkippingStringPrefixLength",
