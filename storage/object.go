@@ -24,6 +24,10 @@ type Info struct {
 	// two layers of that encryption. Listings need not return them.
 	KMSKey   string `json:"-"`
 	KMSTwice bool   `json:"-"`
+	// HidesKey reports the answer to a read in a store that states KMSKey only with the metadata of an object. In such a
+	// store, the results of Stat and of listings have ShowsKey.
+	HidesKey bool `json:"-"`
+	ShowsKey bool `json:"-"`
 	// HasTags reports that the answer counts some tags. Only Stat and Get return it, and only for a Tagger.
 	HasTags bool `json:"-"`
 	// Grows reports an object to which bytes can be appended. Only listings return it.

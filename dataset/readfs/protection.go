@@ -28,8 +28,12 @@ type seen struct {
 	lacksTags bool
 }
 
-// putAnswer records an answer to a request that reads an object.
+// putAnswer records an answer to a request that reads an object, unless that leaves its key unknown: no listing has
+// found the files of a table.
 func (s *seenValues) putAnswer(url string, answer, listed *storage.Info) {
+	if answer.HidesKey && !listed.ShowsKey {
+		return
+	}
 	scheme, _, _ := strings.Cut(url, ":")
 	var now seen
 	now.Key = cmp.Or(storage.KeptKey(scheme, answer), storage.KeptKey(scheme, listed))
@@ -73,7 +77,7 @@ func (f *FS) seen() *seenValues {
 const headsAtOnce = 256
 
 // Protection returns the protection of a file that has just been read and closed. That takes a request only if it is an
-// object with tags.
+// object with tags, or one whose key the answers have not stated.
 func Protection(fsys vfs.FS, name string) (protection.Value, error) {
 	f, readsObjects := fsys.(*FS)
 	if u, isObject := storage.FromPath(name); isObject && readsObjects {

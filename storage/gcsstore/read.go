@@ -58,7 +58,7 @@ func (o object) info() (storage.Info, error) {
 		return storage.Info{}, request.Incomplete("the name or the size of an object")
 	}
 	return storage.Info{Key: o.Name, Size: size, ETag: o.Generation.String(), ModTime: o.Updated.UnixNano(),
-		Token: o.Metadata[tokenName], KMSKey: withoutVersion(o.KMSKeyName)}, nil
+		Token: o.Metadata[tokenName], KMSKey: withoutVersion(o.KMSKeyName), ShowsKey: true}, nil
 }
 
 // Head implements storage.Backend.
@@ -106,7 +106,7 @@ func infoOf(resp *http.Response, asked storage.Range) (info storage.Info, err er
 	}
 	info.ETag = resp.Header.Get("X-Goog-Generation")
 	info.Token = resp.Header.Get("X-Goog-Meta-" + tokenName)
-	info.KMSKey = withoutVersion(resp.Header.Get("X-Goog-Encryption-Kms-Key-Name"))
+	info.HidesKey = true // Google documents the header with the key only for uploads
 	info.Size, err = request.ObjectSize(asked, resp.Header.Get("Content-Range"), length)
 	return info, err
 }
