@@ -99,17 +99,17 @@ func (b *Bucket) writable(op Op, key string) (WritableBackend, error) {
 	return b.writing, nil
 }
 
-// Stat returns the metadata of an object. A missing object is an error of kind NotFound.
+// Stat returns the metadata of an object. The error has kind NotFound if the store itself reports that it is missing.
 func (b *Bucket) Stat(ctx context.Context, key string) (Info, error) {
 	info, err := b.stat(ctx, key)
 	return info, failure(err)
 }
 
-func (b *Bucket) stat(ctx context.Context, key string) (info Info, err error) {
-	err = b.do(ctx, OpHead, key, 0, func(ctx context.Context) (err error) {
-		info, err = b.backend.Head(ctx, key)
-		return err
-	})
+func (b *Bucket) stat(ctx context.Context, key string) (Info, error) {
+	info, err := b.head(ctx, key)
+	if errors.Is(err, errUnconfirmed) {
+		info, err = b.confirm(ctx, key)
+	}
 	if IsKind(err, Denied, Invalid) {
 		err = b.explain(ctx, key, err)
 	}

@@ -27,6 +27,7 @@
 //	500, 502, 504, reset, cut answer,        8      the same                    the same
 //	  damaged in transit (BadDigest)
 //	409                                      8      the same                    the same
+//	404 of a proxy (ForeignNotFound)         8      the same; 1 try if the store has never answered
 //	403, no credentials, 400, wrong region   1
 //	404, no such bucket, no space            1
 //	412                                      1      the object is read: see below

@@ -67,9 +67,10 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 			pause = b.cfg.FirstPause
 			pending.Of(ctx).Advance()
 		}
+		misaddressed := e.neverAnswered && IsForeign(e)
 		if e.Renewed && !renewed {
 			renewed = true
-		} else if !e.Kind.retryable() || n >= maxTries {
+		} else if !e.Kind.retryable() || misaddressed || n >= maxTries {
 			return e
 		}
 		if err := wait(ctx, pause); err != nil {

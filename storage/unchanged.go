@@ -93,13 +93,11 @@ func (c *confirmation) list(ctx context.Context, objects []Info) error {
 }
 
 func (c *confirmation) head(ctx context.Context, was Info) error {
-	return unlessRefused(c.b.do(ctx, OpHead, was.Key, 0, func(ctx context.Context) error {
-		is, err := c.b.backend.Head(ctx, was.Key)
-		if err == nil {
-			c.compare(was, is)
-		}
-		return err
-	}))
+	is, err := c.b.head(ctx, was.Key)
+	if err == nil {
+		c.compare(was, is)
+	}
+	return unlessRefused(err)
 }
 
 // unlessRefused returns the error of a store that is unavailable, to which further requests would be in vain.

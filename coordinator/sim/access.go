@@ -73,7 +73,7 @@ func (a *attempt) unreached() *model.Failure {
 	case (reads && x.lacks.input) || (writes && x.lacks.output):
 		kind = x.lacks.kind
 	case (reads || writes) && x.w.now < x.w.storeBack:
-		kind = model.UnreachedOutage
+		return x.w.readInOutage()
 	case a.deniedFile() && !a.skipsFile():
 		kind = model.UnreachedRefused
 	default:

@@ -66,6 +66,7 @@ const (
 	StoreAway                     // the store does not answer for some seconds
 	LongOutage                    // the store does not answer for longer than jobs wait
 	StoreGone                     // from now on, the store does not answer
+	ForeignNotFound               // a proxy answers 404 in place of the store; see proxy.go
 	Backfill                      // many jobs are submitted at once, whose plans do not fit into the coordinator together
 	KillerPlan                    // a plan needs more memory than a coordinator has
 	PlanWaits                     // a plan waits for a slow store, a store that does not answer, or its output
@@ -88,6 +89,7 @@ var faultNames = [numFaults]string{
 	"no duckdb", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
 	"broken link", "no access", "no route", "file denied", "file gone", "store away", "long outage", "store gone",
+	"foreign 404",
 	"backfill", "killer plan", "plan waits", "handover", "job timeout",
 	"small scratch",
 }

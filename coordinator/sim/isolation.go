@@ -34,7 +34,7 @@ var culprits = []Fault{
 
 // harmless are the faults that never make a job fail.
 var harmless = []Fault{SlowNetwork, RepeatedReport, RepeatedSubmit, SlowDisk, ExecutorJoins, CoordinatorCrash,
-	LeaderChange, LogSnapshot, HandOver, Backfill, PlanWaits}
+	LeaderChange, LogSnapshot, HandOver, Backfill, PlanWaits, ForeignNotFound}
 
 // isolatedShare is the part of the seeds whose runs are isolated, in permille.
 const isolatedShare = 250

@@ -190,7 +190,7 @@ func (w *World) jobOf(id model.JobID) *simJob {
 func (w *World) finishPlan(c *coordinator, id model.JobID) {
 	j := w.jobOf(id)
 	if w.meetsOutage(j) {
-		c.receive(core.PlanFailed{Job: id, Failure: *noAnswer()})
+		c.receive(core.PlanFailed{Job: id, Failure: *w.readInOutage()})
 		return
 	}
 	if w.hit(PlanError, 200) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/testpart"
+	"github.com/sluice-engine/sluice/storage/memstore"
 )
 
 // smokeSeeds is the number of seeds that TestSeeds runs. `make sim` runs more.
@@ -16,7 +17,7 @@ func TestSeeds(t *testing.T) {
 	var faults [numFaults]int
 	succeeded := 0
 	for seed := uint64(1); seed <= smokeSeeds; seed++ {
-		r := Run(seed, Options{})
+		r := Run(seed, Options{BehindProxy: memstore.BehindProxy})
 		if r.Violation != nil {
 			t.Fatalf("seed %d: %v\nto print the trace: go run ./coordinator/sim/simulate -trace -from %d",
 				seed, r.Violation, seed)

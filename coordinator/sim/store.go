@@ -251,7 +251,10 @@ func (s *publishing) next() {
 	var err error
 	op := s.ops[s.done]
 	delay := 5 * time.Millisecond
-	if w.meetsOutage(s.j) {
+	// Outside of an outage, the proxy has its route again when the request is repeated.
+	if misled, answer := w.misled(100, s.a.Step == commit.Finish || s.a.Step == commit.Undo); misled {
+		err = answer
+	} else if w.meetsOutage(s.j) {
 		if s.done > 0 && w.rng.chance(500) {
 			_ = op(&s.result) // the outage has begun between the request and its answer
 		}

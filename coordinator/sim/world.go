@@ -21,6 +21,9 @@ type Options struct {
 	Changes bool
 	// Upgrade begins with the processes of the last release, except for the leader, and replaces them one by one.
 	Upgrade bool
+	// BehindProxy returns what the code for stores makes of a proxy's 404, in a request that reads or removes a file.
+	// If it is nil, that is an outage.
+	BehindProxy func(removes bool) error
 	// LetPanic states that a panic of the tested code ends the program, with its stack trace. Otherwise it is reported
 	// as a violation.
 	LetPanic bool

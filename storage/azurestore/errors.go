@@ -57,6 +57,9 @@ func classify(err error) error {
 	if !errors.As(err, &answer) {
 		return request.WithoutURL(err) // transport and identity have classified theirs; others are of a damaged answer
 	}
+	if answer.StatusCode == http.StatusNotFound && !isOwn(answer.RawResponse) {
+		return storage.ForeignNotFound()
+	}
 	e := &storage.Error{Kind: storage.KindOfStatus(answer.StatusCode), Status: answer.StatusCode, Code: answer.ErrorCode,
 		Err: errors.New(cmp.Or(explanation(answer.RawResponse), http.StatusText(answer.StatusCode)))}
 	e.Renewed = e.Status == http.StatusUnauthorized // the SDK has dropped the token of the identity
@@ -66,6 +69,17 @@ func classify(err error) error {
 		e.Advice = rightsAdvice
 	}
 	return e
+}
+
+// isOwn reports whether an answer has the headers or the error body of Azure. The code of the SDK does not show that,
+// because it is also taken from the bodies of other servers.
+func isOwn(resp *http.Response) bool {
+	if resp.Header.Get("X-Ms-Error-Code") != "" || resp.Header.Get("X-Ms-Request-Id") != "" {
+		return true
+	}
+	var report struct{ Code string }
+	body, err := runtime.Payload(resp)
+	return err == nil && xml.Unmarshal(body, &report) == nil && report.Code != ""
 }
 
 // signedText matches the parts of an explanation that repeat the signature of a request, or what was signed.

@@ -27,6 +27,8 @@ func resource(o storetest.Object) map[string]any {
 		"updated": storetest.Modified}
 }
 
+const notFound = `{"error":{"code":404,"message":"Not Found"}}`
+
 func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if q := r.URL.Query(); r.URL.Path == "/storage/v1/b/lake/o" {
 		objects, dirs, next := f.Page(q.Get("prefix"), q.Get("delimiter"), q.Get("pageToken"))
@@ -44,7 +46,7 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o, ok := f.Get(key)
 	switch match := r.Header.Get("X-Goog-If-Generation-Match"); {
 	case !ok:
-		w.WriteHeader(http.StatusNotFound)
+		http.Error(w, notFound, http.StatusNotFound)
 	case match != "" && match != o.Version:
 		w.WriteHeader(http.StatusPreconditionFailed)
 	case isJSON:
@@ -123,7 +125,8 @@ func TestErrors(t *testing.T) {
 		{401, "", "GOOGLE_APPLICATION_CREDENTIALS", storage.Denied},
 		{403, `{"error":{"code":403,"message":"lacks storage.objects.list"}}`, "lacks storage.objects.list", storage.Denied},
 		{403, "<Error><Code>AccessDenied</Code><Details>lacks a role</Details></Error>", "lacks a role", storage.Denied},
-		{404, "", "404", storage.NoBucket},
+		{404, notFound, "404", storage.NoBucket},
+		{404, "404 page not found", "a proxy", storage.Unavailable},
 		{200, `{"items":[{"name":"a","size":"1"}`, "reading the answer", storage.Unavailable},
 		{200, `{"items":[{"name":"a"}]}`, "lacks the name or the size", storage.Unavailable},
 	} {

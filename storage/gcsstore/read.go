@@ -84,6 +84,11 @@ func (s *Store) Get(ctx context.Context, key string, r storage.Range,
 	}
 	path := "/" + url.PathEscape(s.bucket) + "/" + url.PathEscape(key)
 	resp, err := s.send(ctx, call{method: http.MethodGet, path: path, header: header})
+	if storage.IsForeign(err) { // fake-gcs-server has Google's error body only in the JSON API
+		if _, asked := s.Head(ctx, key); storage.IsKind(asked, storage.NotFound) {
+			err = asked
+		}
+	}
 	if err != nil {
 		return nil, storage.Info{}, err
 	}

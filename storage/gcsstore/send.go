@@ -96,7 +96,7 @@ func (s *Store) exchange(ctx context.Context, c call, resource any) error {
 // protection matches the refusals to change an object for which no role helps.
 var protection = regexp.MustCompile(`(?i)retentionPolicyNotMet|UnderActiveHold|under active .*hold|subject to .*retention`)
 
-// refusal converts an answer with an error of either API. The status is sufficient if the body cannot be read.
+// refusal converts an answer with an error of either API. Any status but 404 is sufficient without a body.
 func refusal(resp *http.Response) *storage.Error {
 	var answer struct {
 		Code, Message, Details string   // of the XML API
@@ -106,8 +106,12 @@ func refusal(resp *http.Response) *storage.Error {
 		}
 	}
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes))
-	if json.Unmarshal(body, &answer) != nil {
-		_ = xml.Unmarshal(body, &answer)
+	isOwn := json.Unmarshal(body, &answer) == nil && (answer.Error.Message != "" || len(answer.Error.Errors) > 0)
+	if !isOwn {
+		isOwn = xml.Unmarshal(body, &answer) == nil && answer.Code != ""
+	}
+	if resp.StatusCode == http.StatusNotFound && !isOwn {
+		return storage.ForeignNotFound()
 	}
 	message := cmp.Or(answer.Error.Message, answer.Details, answer.Message, http.StatusText(resp.StatusCode))
 	e := &storage.Error{Kind: storage.KindOfStatus(resp.StatusCode), Status: resp.StatusCode, Code: answer.Code,

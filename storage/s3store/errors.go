@@ -67,6 +67,9 @@ func classify(err error) error {
 		e.Err = text(api)
 		e.Advice = advice[e.Code]
 	}
+	if e.Status == http.StatusNotFound && !isOwn(resp.Response.Header, err) {
+		return storage.ForeignNotFound()
+	}
 	e.Region = regionHint(resp)
 	if e.Region != "" {
 		e.Advice = "the bucket is in region " + e.Region + ": set AWS_REGION=" + e.Region
@@ -86,6 +89,19 @@ func classify(err error) error {
 		return connection(e)
 	}
 	return e
+}
+
+// isOwn reports whether an answer with the status 404 has the request id or the error body of a store. The SDK makes up
+// a code and a message for any other body.
+func isOwn(header http.Header, err error) bool {
+	api, parsed := errors.AsType[smithy.APIError](err)
+	switch {
+	case header.Get("X-Amz-Request-Id") != "":
+		return true
+	case !parsed || api.ErrorCode() == "" || api.ErrorCode() == "UnknownError":
+		return false
+	}
+	return api.ErrorCode() != "NotFound" || (api.ErrorMessage() != "" && api.ErrorMessage() != "Not Found")
 }
 
 // text returns the store's message without the text that the SDK adds.

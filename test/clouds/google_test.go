@@ -60,6 +60,7 @@ func (c *conditions) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer c.mu.Unlock()
 	if status := c.check(r, body); status != http.StatusOK {
 		w.WriteHeader(status)
+		_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]any{"message": http.StatusText(status)}})
 		return
 	}
 	c.server.HTTPHandler().ServeHTTP(w, r)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/sim"
+	"github.com/sluice-engine/sluice/storage/memstore"
 )
 
 func main() {
@@ -26,7 +27,7 @@ func main() {
 	flag.Parse()
 	if *trace {
 		out := bufio.NewWriterSize(os.Stdout, 1<<20)
-		r := sim.Run(*from, sim.Options{Trace: out, LetPanic: true})
+		r := sim.Run(*from, sim.Options{Trace: out, LetPanic: true, BehindProxy: memstore.BehindProxy})
 		err := out.Flush()
 		if r.Violation != nil || err != nil {
 			fmt.Fprintln(os.Stderr, r.Violation, err)
@@ -54,7 +55,7 @@ func run(out io.Writer, from uint64, seeds, workers int) bool {
 				if seed >= from+uint64(seeds) {
 					return
 				}
-				results <- sim.Run(seed, sim.Options{})
+				results <- sim.Run(seed, sim.Options{BehindProxy: memstore.BehindProxy})
 			}
 		})
 	}

@@ -100,6 +100,7 @@ func TestARefusedTokenOfGoogleIsHandedOutAgain(t *testing.T) {
 	})
 	set := serveStores(t, c, func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(map[bool]int{true: 404, false: 401}[r.Header.Get("Authorization") == "Bearer t2"])
+		_, _ = fmt.Fprint(w, `{"error":{"message":"refused"}}`)
 	})
 	if err := get(t, c, set, "gs://lake"); !storage.IsKind(err, storage.NotFound) {
 		t.Errorf("got %v, want the answer to the second token", err)

@@ -125,20 +125,23 @@ func (c *Client) call(ctx context.Context, action, method, route string, body an
 		return nil, err
 	}
 	_, isCommit := body.(commitRequest)
-	answer, failed := c.send(ctx,
-		request{method: method, url: s.urlOf(c.namespace) + route, properties: s.properties, body: body, once: isCommit})
+	answer, failed := c.send(ctx, request{method: method, url: s.urlOf(c.namespace) + route, properties: s.properties,
+		body: body, once: isCommit, ofTable: route == c.route()})
 	if failed != nil {
 		return nil, c.failure(action, failed)
 	}
 	return answer, nil
 }
 
+// route returns the route by which the table is loaded and changed.
+func (c *Client) route() string { return "/tables/" + url.PathEscape(c.table) }
+
 // Load returns the metadata of the table, with all snapshots; nil if the table does not exist.
 func (c *Client) Load(ctx context.Context) (json.RawMessage, error) {
 	if _, err := c.connect(ctx); err != nil {
 		return nil, err // its status 404 does not concern the table
 	}
-	answer, err := c.call(ctx, "load "+c.name, http.MethodGet, "/tables/"+url.PathEscape(c.table), nil)
+	answer, err := c.call(ctx, "load "+c.name, http.MethodGet, c.route(), nil)
 	switch {
 	case StatusOf(err) == http.StatusNotFound:
 		return nil, nil
@@ -226,7 +229,7 @@ type commitRequest struct {
 // An error has an *Error in its chain.
 func (c *Client) Commit(ctx context.Context, commit Commit) error {
 	action := "commit to " + c.name
-	answer, err := c.call(ctx, action, http.MethodPost, "/tables/"+url.PathEscape(c.table),
+	answer, err := c.call(ctx, action, http.MethodPost, c.route(),
 		commitRequest{map[string]any{"namespace": c.namespace, "name": c.table}, commit})
 	if err == nil && !hasMetadata(answer) {
 		return c.failure(action, &Error{Sent: true, Status: http.StatusOK, text: "without the metadata of a table"})

@@ -38,6 +38,8 @@ type request struct {
 	body       any // encoded as JSON; nil for none
 	// once is set if the caller examines the table before it repeats the request.
 	once bool
+	// ofTable is set if the status 404 would state that the table does not exist.
+	ofTable bool
 }
 
 // send returns the body of a successful answer. It repeats the request while the catalog is overloaded.
@@ -96,6 +98,10 @@ func (c *Client) sendOnce(ctx context.Context, r request, token *oauth2.Token) (
 		return nil, &Error{Sent: true, text: err.Error()}
 	case len(content) > maxAnswerBytes:
 		return nil, &Error{Sent: true, text: fmt.Sprintf("the answer has more than %s", model.Size(maxAnswerBytes))}
+	case answer.StatusCode == http.StatusNotFound && r.ofTable && !hasError(content):
+		// The catalog has sent its configuration, so the address is right. A proxy may have repeated a commit, and lost
+		// its route after the first try.
+		return nil, &Error{Sent: true, text: "a proxy or another server has answered 404 in its place"}
 	case answer.StatusCode != http.StatusOK:
 		failed := &Error{Sent: true, Status: answer.StatusCode, text: reasonIn(answer, content)}
 		failed.noteOverload(answer)
@@ -133,6 +139,12 @@ func headersIn(properties map[string]string) http.Header {
 		}
 	}
 	return header
+}
+
+// hasError reports whether an answer has the error body of the specification.
+func hasError(content []byte) bool {
+	var report struct{ Error map[string]any }
+	return json.Unmarshal(content, &report) == nil && len(report.Error) > 0
 }
 
 // reasonIn returns the reason that an answer states for an error.
