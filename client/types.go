@@ -1028,6 +1028,27 @@ type InputPaths = model.InputPaths
 //	func (j JobID) Valid() bool
 type JobID = model.JobID
 
+// JobProgress is how far a job has come as a whole.
+//
+//	type JobProgress struct {
+//		// Fraction is the finished part of the job. It is 1 only after the job has succeeded. If work is lost, it stays where
+//		// it is until the job has caught up. Only a new leader can report less than before.
+//		Fraction float64
+//		// Pass is the number of the current pass, from 1, and Passes the expected number of all, which is exact in the last
+//		// one. Both are 0 unless a pass is running, or waits for its turn.
+//		Pass   int
+//		Passes int
+//		// Syncing states that the tasks have got all rows, and complete their files.
+//		Syncing bool
+//	}
+//
+//	// Activity returns what the figure alone does not tell: the pass, and that files are synced. It can be "".
+//	func (p JobProgress) Activity() string
+//
+//	// PassText returns a text such as "pass 2 of about 10"; "" outside of passes.
+//	func (p JobProgress) PassText() string
+type JobProgress = model.JobProgress
+
 // JobSpec specifies a job. Its fields are the flags of `sluice repartition` and, in snake_case, the keys of a job file.
 // A zero value means the default, which Normalize sets.
 //
@@ -1507,6 +1528,7 @@ const (
 //		Spec      JobSpec
 //		Stages    []StageStatus
 //		RowsTotal int64 // rows to read
+//		Progress  JobProgress
 //		Failure   *Failure
 //		Receipt   *Receipt
 //		// Warnings are problems that the plan predicts, while the job has not ended. Its receipt has them as notes.
@@ -1548,6 +1570,9 @@ const (
 //	// this, for exit codes and for the errors of programs. Files that still settle do not count, since the next job reads
 //	// them. Neither do those that a job with BadFileSkip sets aside, since the user has accepted them.
 //	func (s *JobStatus) FilesWait() error
+//
+//	// HasWaitingFiles reports whether FilesWait returns an error or, for a schedule, would have after its last round.
+//	func (s *JobStatus) HasWaitingFiles() bool
 //
 //	// SetWaiting states why a job or the run of a schedule waits for other jobs, or for an upgrade.
 //	func (s *JobStatus) SetWaiting(why string)
@@ -1992,6 +2017,10 @@ type ScheduleRun = model.ScheduleRun
 //		// Idle is the last run that looked for new files, if it found none.
 //		Idle *ScheduleRun
 //	}
+//
+//	// OnWaitingFiles returns the notes about the files that wait after the last round of a schedule: its last search for
+//	// new files, and the compaction after it.
+//	func (s *ScheduleStatus) OnWaitingFiles() (notes Notes)
 type ScheduleStatus = model.ScheduleStatus
 
 // Seed selects one of the orders of --shuffle-rows: a whole number from 0 to 2^64-1 in decimal form. Empty means that
@@ -2099,7 +2128,7 @@ type StageSpec = model.StageSpec
 //
 //	type StageStatus struct {
 //		Stage    int
-//		Name     string // of a job with programs
+//		Name     string // in a job with programs or passes, and of the rewrite
 //		Kind     TaskKind
 //		Tasks    int
 //		Done     int

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
@@ -41,6 +42,15 @@ func (s *JobStatus) FilesWait() error {
 	}
 }
 
+// HasWaitingFiles reports whether FilesWait returns an error or, for a schedule, would have after its last round.
+func (s *JobStatus) HasWaitingFiles() bool {
+	if s.Schedule == nil || s.State.Terminal() {
+		return s.FilesWait() != nil
+	}
+	return slices.ContainsFunc(s.Schedule.OnWaitingFiles(),
+		func(n Note) bool { return n.leavesFiles() || s.Spec.OnBadFile != BadFileSkip })
+}
+
 // leavesFiles reports whether a note names files that the job should have processed. Its text has to say what helps.
 func (n Note) leavesFiles() bool {
 	switch n.Code {
@@ -56,4 +66,21 @@ func (n Note) leavesFiles() bool {
 // round.
 func (r *ScheduleRun) OnWaitingFiles() Notes {
 	return lists.Filter(r.AllNotes(), func(n Note) bool { return n.Code == CodeSetAside || n.leavesFiles() })
+}
+
+// OnWaitingFiles returns the notes about the files that wait after the last round of a schedule: its last search for
+// new files, and the compaction after it.
+func (s *ScheduleStatus) OnWaitingFiles() (notes Notes) {
+	runs := slices.Clone(s.Runs)
+	if s.Idle != nil {
+		runs = append(runs, *s.Idle)
+	}
+	slices.SortStableFunc(runs, func(a, b ScheduleRun) int { return a.Began.Compare(b.Began) })
+	for _, run := range slices.Backward(runs) {
+		notes = append(run.OnWaitingFiles(), notes...)
+		if !run.Compaction {
+			break
+		}
+	}
+	return notes
 }

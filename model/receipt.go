@@ -149,6 +149,7 @@ type JobStatus struct {
 	Spec      JobSpec       `json:"spec"`
 	Stages    []StageStatus `json:"stages"`
 	RowsTotal int64         `json:"rows_total"` // rows to read
+	Progress  JobProgress   `json:"progress,omitzero"`
 	Failure   *Failure      `json:"failure,omitempty"`
 	Receipt   *Receipt      `json:"receipt,omitempty"`
 	// Warnings are problems that the plan predicts, while the job has not ended. Its receipt has them as notes.
@@ -180,7 +181,7 @@ type JobStatus struct {
 // StageStatus counts a stage's tasks. Rows, Bytes and Files include the progress of running attempts.
 type StageStatus struct {
 	Stage    int      `json:"stage"`
-	Name     string   `json:"name,omitempty"` // of a job with programs
+	Name     string   `json:"name,omitempty"` // in a job with programs or passes, and of the rewrite
 	Kind     TaskKind `json:"kind"`
 	Tasks    int      `json:"tasks"`
 	Done     int      `json:"done"`

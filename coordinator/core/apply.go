@@ -246,6 +246,9 @@ func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
 	}
 	n := a.Attempt.Task.Stage
 	p := &j.Stages[n].Profile
+	if p.Attempts == 0 && n > 0 && j.passOf(n) != nil && j.Stages[n].Kind == model.TaskMap {
+		p.Started = now // other jobs can run between two passes, and their time would distort the pace of this one
+	}
 	p.Attempts++
 	p.MostRunning = max(p.MostRunning, c.sched.Counts(j.stageID(n)).Running)
 	return nil

@@ -104,6 +104,7 @@ type job struct {
 	outage          outage
 	late            lateStep
 	progress        map[model.AttemptID]model.Progress
+	furthest        float64 // the most progress that a status has had, in the first job of a chain
 	requests        requestSums
 	fullDisks       fullDisks
 	deferred        bool              // it waits for scratch space, as far as its watchers know

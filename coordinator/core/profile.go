@@ -194,13 +194,13 @@ func (j *job) notePartitions(n int) {
 	var values []model.ValueSize
 	var rows int64
 	switch {
+	case j.inPasses():
+		j.Profile.Largest = j.largestOfPasses()
+		return
 	case st.Kind == model.TaskMap && j.rowsCanVary(n) && !j.hasUnplannedReader(n):
 		return // its partitions were recorded before dropSizes removed the sizes
 	case st.Kind == model.TaskMap:
 		values, rows = j.sizesOf(n).Largest(p, model.MaxLargestPartitions)
-		if pass := j.passOf(n); pass != nil && pass.Share > 0 { // of the rows of all passes
-			rows = int64(float64(rows) / pass.Share)
-		}
 	case st.Kind == model.TaskDirect || j.runsProgram(n):
 		var written layout.Sizes
 		for i := range st.Tasks {
@@ -214,8 +214,8 @@ func (j *job) notePartitions(n int) {
 	largest := slices.DeleteFunc(slices.Clone(j.Profile.Largest),
 		func(o model.PartitionStatus) bool { return o.Stage == n })
 	for _, v := range values {
-		largest = append(largest, model.PartitionStatus{Stage: n, Value: partitionText(&p, v.Key), Rows: v.Rows,
-			Bytes: v.Bytes, Share: float64(v.Rows) / float64(max(rows, 1))})
+		v.Key.Path = model.ReadablePath(v.Key.Path)
+		largest = append(largest, partitionStatus(n, &p, v, rows))
 	}
 	slices.SortStableFunc(largest, func(a, b model.PartitionStatus) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Stage, b.Stage))
@@ -223,12 +223,29 @@ func (j *job) notePartitions(n int) {
 	j.Profile.Largest = slices.Clone(largest[:min(len(largest), model.MaxLargestPartitions)])
 }
 
+// largestOfPasses returns the largest partitions of all passes so far, as the receipt counts them. A single stage can
+// have only a part of a partition.
+func (j *job) largestOfPasses() []model.PartitionStatus {
+	var r model.Receipt
+	j.countStages(&r)
+	read, _, filtered, _ := j.rows()
+	return lists.Of(r.HotKeys, func(v model.ValueSize) model.PartitionStatus {
+		return partitionStatus(0, &j.Conf.Partitioning, v, max(read-filtered, r.RowsOut))
+	})
+}
+
+// partitionStatus describes a partition of a stage with some rows. Its path is that for people.
+func partitionStatus(stage int, p *model.Partitioning, v model.ValueSize, rows int64) model.PartitionStatus {
+	return model.PartitionStatus{Stage: stage, Value: partitionText(p, v.Key), Rows: v.Rows, Bytes: v.Bytes,
+		Share: float64(v.Rows) / float64(max(rows, 1))}
+}
+
 // maxPartitionText limits the value of a partition in a profile.
 const maxPartitionText = 200
 
 // partitionText returns the value of a model.PartitionStatus.
 func partitionText(p *model.Partitioning, k model.PartitionKey) string {
-	path := truncate(model.ReadablePath(k.Path), maxPartitionText)
+	path := truncate(k.Path, maxPartitionText)
 	switch number := strconv.FormatUint(uint64(k.Bucket), 10); {
 	case !p.Numbered():
 		return cmp.Or(path, ".")

@@ -30,6 +30,7 @@ func (c *Core) scheduleStatus(s *schedule) model.JobStatus {
 	if j := c.jobs[s.Current]; j != nil {
 		run := c.status(j)
 		st.Stages, st.RowsTotal = run.Stages, run.RowsTotal
+		st.Progress = run.Progress
 	} else if !s.Plan.Over && s.Cancelled == nil {
 		runs.Next, _ = s.deadline(c.now)
 	}

@@ -40,6 +40,7 @@ func (c *Core) status(first *job) model.JobStatus {
 			}
 		}
 	}
+	s.Progress = progressOf(first, s.Stages)
 	return s
 }
 

@@ -38,6 +38,8 @@ type Record struct {
 	RunOf  model.JobID    `json:"run_of,omitempty"` // the schedule that began it, on a cluster
 	State  model.JobState `json:"state"`
 	Detail string         `json:"detail,omitempty"` // what an unfinished job waits for
+	// Progress is not stored, because a history has only ended jobs.
+	Progress model.JobProgress `json:"-"`
 
 	Submitted time.Time `json:"submitted"`
 	Started   time.Time `json:"started,omitzero"` // its first attempt
@@ -47,6 +49,8 @@ type Record struct {
 	Cluster bool `json:"cluster,omitempty"`
 	// Command is the command line of a job that ran in one process.
 	Command []string `json:"command,omitempty"`
+	// Execution is the one that the user chose for a job in one process; "" for the default.
+	Execution model.Execution `json:"execution,omitempty"`
 	// Spec are the options of the job, with the keys of a job file.
 	Spec model.JobSpec `json:"spec"`
 	// Plan is nil if the job was not planned.
@@ -66,7 +70,8 @@ type Record struct {
 	Shortened bool `json:"shortened,omitempty"`
 }
 
-// Of returns the record of a job in its present state, running or ended. The caller sets Host, Cluster and Command.
+// Of returns the record of a job in its present state, running or ended. The caller sets Host, Cluster, Command and
+// Execution.
 func Of(st model.JobStatus) Record {
 	r := Record{
 		Format: Format, Job: st.Job, Name: st.Name, Kind: kindOf(&st.Spec), User: st.User, Pool: st.Spec.Pool,
@@ -75,6 +80,9 @@ func Of(st model.JobStatus) Record {
 		RunOf: st.RunOf, Failed: st.Failed,
 	}
 	r.LostExecutors = st.LostExecutors
+	if !st.State.Terminal() {
+		r.Progress = st.Progress
+	}
 	if r.Spec.Key == st.Request { // the client has made it up, and the output does not store it
 		r.Spec.Key = ""
 	}
@@ -116,9 +124,33 @@ func kindOf(s *model.JobSpec) Kind {
 	return KindRepartition
 }
 
-// Rewrites reports whether a stage of the job writes stored files again without some of their rows. No other stage of a
-// job without programs has a name.
-func (r *Record) Rewrites(s *model.StageStatus) bool { return len(r.Spec.Stages) == 0 && s.Name != "" }
+// Rewrites reports whether a stage of the job writes stored files again without some of their rows. In a job without
+// programs, only that stage and those of passes have names.
+func (r *Record) Rewrites(s *model.StageStatus) bool {
+	return len(r.Spec.Stages) == 0 && s.Name != "" && s.Kind == model.TaskDirect
+}
+
+// InPass reports whether a stage belongs to one of several passes, each of which reads the whole input.
+func (r *Record) InPass(s *model.StageStatus) bool {
+	return len(r.Spec.Stages) == 0 && s.Name != "" && s.Kind != model.TaskDirect
+}
+
+// Planned returns when the first task of the job could begin; zero if that is not known. That can be before its first
+// stage, because a record lacks the passes that were given up.
+func (r *Record) Planned() time.Time {
+	if len(r.Stages) == 0 {
+		return time.Time{}
+	}
+	if !r.Started.IsZero() && r.Started.Before(r.Stages[0].Started) {
+		return r.Started
+	}
+	return r.Stages[0].Started
+}
+
+// FilesWait is model.JobStatus.FilesWait.
+func (r *Record) FilesWait() error {
+	return (&model.JobStatus{State: r.State, Spec: r.Spec, Receipt: r.Receipt}).FilesWait()
+}
 
 // Summary is the line of a job in a list.
 type Summary struct {
@@ -142,6 +174,8 @@ type Summary struct {
 	Retries   int            `json:"retries,omitempty"`
 	Spills    int            `json:"spills,omitempty"`
 	Error     string         `json:"error,omitempty"` // the beginning of the message of a failed job
+	// FilesWait states that the job has succeeded, but has left files which need a person.
+	FilesWait bool `json:"files_wait,omitempty"`
 	// Changes is that of the receipt.
 	Changes *model.RowChanges `json:"changes,omitempty"`
 }
@@ -154,7 +188,7 @@ func (r *Record) Summary() Summary {
 	s := Summary{
 		Job: r.Job, Name: cut(r.Name, maxSummaryText), Kind: r.Kind, User: r.User, Host: r.Host, Pool: r.Pool,
 		State: r.State, Submitted: r.Submitted, Started: r.Started, Ended: r.Ended, Out: cut(r.Spec.Out, maxSummaryText),
-		RunOf: r.RunOf,
+		RunOf: r.RunOf, FilesWait: r.FilesWait() != nil,
 	}
 	if r.Failure != nil {
 		s.Error = cut(cmp.Or(r.Failure.Message, string(r.Failure.Reason)), maxSummaryText)

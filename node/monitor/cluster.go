@@ -35,6 +35,7 @@ var (
 	execDesc   = gauge("executors", "Executors that the coordinator knows, by state.", "state")
 	wantedDesc = gauge("executors_wanted",
 		"Executors that hold the map outputs and that the tasks can use, for autoscaling. It is 0 only if no job is active.")
+	progressDesc = gauge("job_progress_ratio", "The finished part of each job that has not ended, from 0 to 1.", "id")
 	successDesc  = prometheus.NewDesc(lastSuccess, lastSuccessHelp, []string{nameLabel}, nil)
 	setAsideDesc = prometheus.NewDesc(setAside, setAsideHelp, []string{nameLabel}, nil)
 )
@@ -53,7 +54,7 @@ func (m Metrics) Cluster(c Cluster) (leads func()) {
 // Describe implements prometheus.Collector.
 func (c *clusterState) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{leaderDesc, knownDesc, jobsDesc, tasksDesc, execDesc, wantedDesc,
-		successDesc, setAsideDesc} {
+		progressDesc, successDesc, setAsideDesc} {
 		ch <- d
 	}
 }
@@ -85,6 +86,7 @@ func (c *clusterState) Collect(ch chan<- prometheus.Metric) {
 	for _, j := range jobs {
 		if !j.State.Terminal() {
 			states[j.State]++
+			ch <- prometheus.MustNewConstMetric(progressDesc, prometheus.GaugeValue, j.Progress.Fraction, string(j.Job))
 		}
 	}
 	for s, n := range states {

@@ -80,8 +80,8 @@ func TestMetricsFollowTheWork(t *testing.T) {
 	led := m.Cluster(Cluster{
 		Leads: func() bool { return leads }, Known: func() bool { return false },
 		Jobs: func(context.Context) ([]model.JobStatus, error) {
-			return []model.JobStatus{{State: model.JobRunning, Stages: []model.StageStatus{{Tasks: 5, Done: 1, Running: 1}}}},
-				nil
+			return []model.JobStatus{{Job: "j", State: model.JobRunning, Progress: model.JobProgress{Fraction: 0.25},
+				Stages: []model.StageStatus{{Tasks: 5, Done: 1, Running: 1}}}}, nil
 		},
 		Executors: func(context.Context) ([]model.ExecutorStatus, error) {
 			return []model.ExecutorStatus{{State: model.ExecutorAlive, Slots: 2}, {State: "lost"}}, nil
@@ -133,7 +133,7 @@ func TestMetricsFollowTheWork(t *testing.T) {
 		`sluice_shuffle_read_bytes_total{from="network"} 50`, `sluice_fetch_errors_total 2`, `sluice_spills_total 1`,
 		`sluice_spilled_bytes_total 30`, `sluice_shuffle_written_rows_total 6`,
 		`sluice_written_rows_total 7`, `sluice_written_files_total 2`, `sluice_scratch_free_bytes 70`,
-		`sluice_scratch_size_bytes 100`, `sluice_scratch_used_bytes 30`,
+		`sluice_scratch_size_bytes 100`, `sluice_scratch_used_bytes 30`, `sluice_job_progress_ratio{id="j"} 0.25`,
 	} {
 		if !strings.Contains(text, "\n"+want+"\n") {
 			t.Errorf("the metrics lack %s", want)

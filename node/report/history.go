@@ -25,6 +25,8 @@ type History struct {
 	Keep    time.Duration // 0 is history.DefaultKeep
 	Command []string      // the command line; may be nil
 	Cluster bool          // the job runs on a cluster
+	// Execution is the one that the user has chosen; "" for the default.
+	Execution model.Execution
 }
 
 // Check makes the place absolute. It returns an error if the place cannot be that of a history, or is located in a
@@ -67,6 +69,7 @@ func (h *History) Add(ctx context.Context, st *model.JobStatus) (note string) {
 	defer cancel()
 	r := record(*st)
 	r.Command, r.Cluster = h.Command, h.Cluster
+	r.Execution = h.Execution
 	var tidyErr error
 	w, err := history.OpenWriter(h.Place, cmp.Or(h.Keep, history.DefaultKeep))
 	if err == nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/asyaml"
@@ -56,6 +57,9 @@ func (s *server) again(r *history.Record, spec model.JobSpec, purpose string) *c
 	words := shell.Job(spec)
 	if words == nil || !isComplete(r) {
 		return nil
+	}
+	if r.Execution != "" {
+		words = append(words, "--execution", string(r.Execution))
 	}
 	c := command{purpose: purpose, line: shell.Join(words...)}
 	if r.Cluster && s.Cluster != nil {
@@ -110,9 +114,9 @@ func typed(r *history.Record) *command {
 }
 
 // jobFile returns the text of a job file that runs a job.
-func jobFile(spec model.JobSpec) (string, error) {
+func jobFile(r *history.Record) (string, error) {
 	// A default in a job file would count as given, and the plan could not change it.
-	text, err := json.Marshal(model.WithClearAges(spec.WithoutDefaults()))
+	text, err := json.Marshal(model.WithClearAges(r.Spec.WithoutDefaults()))
 	var keys map[string]json.RawMessage
 	if err == nil {
 		err = json.Unmarshal(text, &keys)
@@ -121,6 +125,9 @@ func jobFile(spec model.JobSpec) (string, error) {
 		return "", err
 	}
 	maps.DeleteFunc(keys, func(key string, _ json.RawMessage) bool { return model.InternalKey(key) })
+	if r.Execution != "" {
+		keys["execution"] = json.RawMessage(strconv.Quote(string(r.Execution)))
+	}
 	text, err = asyaml.Marshal(keys)
 	return string(text), err
 }

@@ -146,7 +146,7 @@ func timesOfTasks(r *history.Record) (all []taskTimes) {
 	for _, s := range r.Stages {
 		q := s.TaskSeconds
 		switch {
-		case q == nil:
+		case q == nil, r.InPass(&s) && s.Stage != slowestOfKind(r, s.Kind):
 		case s.Done == 1:
 			all = append(all, taskTimes{stageOf(r, s.Stage), []bar{of("one task", q.Max)}})
 		default:
@@ -159,6 +159,17 @@ func timesOfTasks(r *history.Record) (all []taskTimes) {
 		}
 	}
 	return all
+}
+
+// slowestOfKind returns the number of the stage with the slowest task of a kind. It stands for those of all passes.
+func slowestOfKind(r *history.Record, kind model.TaskKind) (stage int) {
+	longest := -1.0
+	for _, s := range r.Stages {
+		if s.Kind == kind && s.TaskSeconds != nil && s.TaskSeconds.Max > longest {
+			stage, longest = s.Stage, s.TaskSeconds.Max
+		}
+	}
+	return stage
 }
 
 // shown is the number of lines of a list that are visible before the user opens the rest.
@@ -220,6 +231,7 @@ func receiptFacts(r *history.Record) (facts []figure) {
 		return facts
 	}
 	add("Layout", c.Partitioning, c.Partitioning != "")
+	add("Passes", units.Count(c.Passes)+", which read "+units.Size(c.BytesRead)+" in all", c.Passes > 0)
 	add("Compression", c.Codec, c.Codec != "")
 	add("Filtered", units.Counted(c.Filtered, "row"), c.Filtered > 0)
 	add("Deleted", units.Counted(c.Deleted, "row"), c.Deleted > 0)

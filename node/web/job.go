@@ -175,7 +175,7 @@ func (s *server) explain(v *jobView, onCluster bool) {
 		v.jobFilePurpose = ""
 	}
 	var err error
-	if v.jobFile, err = jobFile(v.Spec); err != nil {
+	if v.jobFile, err = jobFile(v.Record); err != nil {
 		v.notices = append(v.notices, notice{"The job file cannot be shown", []string{err.Error()}})
 	}
 }

@@ -97,3 +97,40 @@ func TestAJobWithACommandCannotBeCopied(t *testing.T) {
 	}
 	get(t, open(t, dir, Config{}), "/jobs/"+string(st.Job)).shows(http.StatusOK, "exec: score …").lacks("hush", "Copy")
 }
+
+func TestARunningJobShowsOnlyItsCurrentPass(t *testing.T) {
+	st, _ := running(1, "events")
+	st.Progress = model.JobProgress{Fraction: 0.11, Pass: 2, Passes: 10}
+	st.Stages = []model.StageStatus{
+		{Name: "map, pass 1", Kind: model.TaskMap, Tasks: 8, Done: 8, Rows: 1000},
+		{Stage: 1, Name: "reduce, pass 1", Kind: model.TaskReduce, Tasks: 1, Done: 1, Rows: 100},
+		{Stage: 2, Name: "map, pass 2", Kind: model.TaskMap, Tasks: 8, Done: 2, Rows: 250, RowsGoal: 1000},
+	}
+	screenOf(t, st).shows(http.StatusOK, "11 % done, pass 2 of about 10 Read and partition", "Rows read 1,000",
+		"Rows written 100", "Map, pass 2").lacks("pass 1")
+	st.Progress = model.JobProgress{Fraction: 0.99, Syncing: true}
+	screenOf(t, st).shows(http.StatusOK, "99 % done Writing and syncing files")
+}
+
+// Release 0.10.0 wrote the history; its paths, user and host were replaced.
+func TestAStoredJobInPassesOpens(t *testing.T) {
+	h := open(t, "testdata/passes", Config{})
+	get(t, h, "/").shows(http.StatusOK, "300,000").lacks(filesWait)
+	get(t, h, "/jobs/20270108-220505-dd826b61").shows(http.StatusOK, "The job needed 9 passes",
+		"it read 523 MiB for an input of 58 MiB", "with --max-scratch 80MiB the job needs one pass",
+		"Pass 9 8 map tasks, 1 reduce task").lacks("No single cause", "stored files")
+}
+
+func TestTheListShowsThatFilesWait(t *testing.T) {
+	waits, accepted := skewed(1, "waits"), skewed(2, "accepted")
+	waits.Receipt.Landing = &model.LandingReceipt{SetAside: []model.SetAside{{Path: "b.csv", Why: "it has changed"}}}
+	accepted.Receipt, accepted.Spec.OnBadFile = waits.Receipt, model.BadFileSkip
+	schedule, _ := running(3, "hourly")
+	schedule.Schedule = &model.ScheduleStatus{Idle: new(waits.Receipt.Run())}
+	cluster := &fakeCluster{jobs: []model.JobStatus{schedule}}
+	h := open(t, store(t, waits, accepted, skewed(4, "other")), Config{Cluster: cluster})
+	get(t, h, "/").shows(http.StatusOK, "running files wait", "succeeded files wait")
+	if got := get(t, h, "/?q=files+wait").jobs(); !slices.Equal(got, []model.JobID{schedule.Job, waits.Job}) {
+		t.Errorf("files wait for %v", got)
+	}
+}

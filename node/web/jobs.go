@@ -25,6 +25,9 @@ const (
 	maxDamaged = 10
 )
 
+// filesWait marks a job or a schedule that has left files which need a person.
+const filesWait = "files wait"
+
 // search selects jobs.
 type search struct {
 	text  string
@@ -63,6 +66,9 @@ func (s search) matches(j *history.Summary) bool {
 	}
 	all := strings.ToLower(strings.Join([]string{string(j.Job), j.Name, j.Out, j.User, j.Host, j.Pool, string(j.Kind),
 		string(j.State), j.Error, string(j.RunOf), j.Submitted.UTC().Format(time.DateOnly)}, "\n"))
+	if j.FilesWait {
+		all += "\n" + filesWait
+	}
 	return !slices.ContainsFunc(s.words, func(w string) bool { return !strings.Contains(all, w) })
 }
 
@@ -166,15 +172,15 @@ func (l *jobList) merge(live []model.JobStatus, stored history.List) {
 		r := history.Of(st)
 		row := jobRow{Summary: r.Summary()}
 		if st.Schedule != nil {
-			row = scheduleRow(&r, st.Schedule)
+			row = scheduleRow(&r, &st)
 		}
 		switch {
 		case listed[st.Job] || !l.search.matches(&row.Summary):
 		case !st.State.Terminal() && l.search.after == "" && row.schedule:
 			l.schedules = append(l.schedules, row)
 		case !st.State.Terminal() && l.search.after == "":
-			row.progress = progressOf(&r)
-			row.detail = activity(&r, l.now)
+			row.progress = r.Progress.Fraction
+			row.detail = progressText(&r) + ": " + activity(&r, l.now)
 			l.active = append(l.active, row)
 		case st.State.Terminal() && (l.search.after == "" || st.Job < l.search.after):
 			l.ended = append(l.ended, row)

@@ -15,7 +15,10 @@ import (
 func lossesOf(v *jobView) (all []notice) {
 	title, files := "The job has left out files", leftOut(v.Receipt)
 	if v.schedule != nil {
-		title, files = "The schedule leaves out files", waiting(v.schedule)
+		title = "The schedule leaves out files"
+		files = lists.Of(v.schedule.OnWaitingFiles(), func(n model.Note) string { return n.Text })
+	} else if err := v.FilesWait(); err != nil && len(files) == 0 {
+		files = []string{err.Error()}
 	}
 	if len(files) > shown {
 		files = append(files[:shown], "and more")
@@ -44,17 +47,6 @@ func leftOut(c *model.Receipt) []string {
 	for _, n := range c.AllNotes().Shown() {
 		if slices.Contains(codes, n.Code) {
 			lines = append(lines, n.Text)
-		}
-	}
-	return lines
-}
-
-// waiting is leftOut for the last round of a schedule.
-func waiting(s *model.ScheduleStatus) (lines []string) {
-	for _, run := range lastRuns(s) {
-		lines = append(lines, lists.Of(run.OnWaitingFiles(), func(n model.Note) string { return n.Text })...)
-		if !run.Compaction {
-			break
 		}
 	}
 	return lines

@@ -47,8 +47,9 @@ func aboutRun(r model.ScheduleRun) string {
 }
 
 // scheduleRow returns the line of a schedule in the list of jobs.
-func scheduleRow(r *history.Record, s *model.ScheduleStatus) jobRow {
+func scheduleRow(r *history.Record, st *model.JobStatus) jobRow {
 	row := jobRow{Summary: r.Summary(), detail: r.Detail, schedule: true}
-	row.Kind, row.RowsIn = "schedule", s.Rows
+	row.Kind, row.RowsIn = "schedule", st.Schedule.Rows
+	row.FilesWait = st.HasWaitingFiles()
 	return row
 }

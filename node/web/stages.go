@@ -12,21 +12,9 @@ import (
 	"github.com/sluice-engine/sluice/node/web/advice"
 )
 
-// numStages returns how many stages a job has at least. A stage is in its record only when its tasks are known.
-func numStages(r *history.Record) int {
-	if n := len(r.Stages); n > 0 && r.Stages[n-1].Kind != model.TaskMap {
-		return n
-	}
-	return len(r.Stages) + 1 // map outputs need a stage that reads them
-}
-
-// progressOf returns the finished part of a job, in which all stages count equally.
-func progressOf(r *history.Record) float64 {
-	sum := 0.0
-	for i := range r.Stages {
-		sum += r.Stages[i].Fraction()
-	}
-	return sum / float64(numStages(r))
+// progressText describes how far a job has come.
+func progressText(r *history.Record) string {
+	return strings.TrimSuffix(units.Share(r.Progress.Fraction)+" done, "+r.Progress.PassText(), ", ")
 }
 
 // activity describes what a job that has not ended does, or waits for.
@@ -34,9 +22,15 @@ func activity(r *history.Record, now time.Time) string {
 	if r.Detail != "" {
 		return r.Detail
 	}
+	if r.Progress.Syncing {
+		return model.SyncingText
+	}
 	for i := range r.Stages {
 		if s := &r.Stages[i]; s.Done < s.Tasks {
-			text := fmt.Sprintf("%s: %s done", advice.StageName(s), units.Share(s.Fraction()))
+			text := advice.StageName(s)
+			if r.InPass(s) {
+				text = advice.KindName(s.Kind)
+			}
 			if left, ok := s.Left(now); ok {
 				text += ", about " + units.Seconds(max(left, time.Second)) + " left in this stage"
 			}
@@ -46,7 +40,17 @@ func activity(r *history.Record, now time.Time) string {
 	return string(r.State)
 }
 
-// phase is a line of the time line of a job: its planning, a stage, or its publish.
+// currentStages returns the stages of a running job, without those of passes that have ended.
+func currentStages(r *history.Record) []model.StageStatus {
+	for i := len(r.Stages) - 1; i >= 0; i-- {
+		if s := &r.Stages[i]; r.InPass(s) && s.Kind == model.TaskMap {
+			return r.Stages[i:]
+		}
+	}
+	return r.Stages
+}
+
+// phase is a line of the time line of a job: its planning, a stage, a pass, or its publish.
 type phase struct {
 	name     string
 	facts    string
@@ -69,13 +73,20 @@ func timeline(r *history.Record) (phases []phase) {
 	if len(r.Stages) == 0 {
 		return nil
 	}
-	if first := r.Stages[0].Started; !first.IsZero() {
+	if first := r.Planned(); !first.IsZero() {
 		add(phase{name: "Plan"}, r.Submitted, first)
 	}
+	passes := 0
 	for i := range r.Stages {
 		s := &r.Stages[i]
-		add(phase{name: capital(advice.StageName(s)), facts: stageFacts(s), stage: true}, s.Started,
-			cmp.Or(s.Finished, r.Ended))
+		p, from := phase{name: capital(advice.StageName(s)), facts: stageFacts(s), stage: true}, s.Started
+		if i > 0 && r.InPass(s) && s.Kind == model.TaskReduce { // one line replaces that of its map stage
+			passes++
+			maps := &r.Stages[i-1]
+			p.name, p.facts = fmt.Sprint("Pass ", passes), stageFacts(maps)+", "+p.facts
+			phases, from = phases[:len(phases)-1], maps.Started
+		}
+		add(p, from, cmp.Or(s.Finished, r.Ended))
 	}
 	if last := r.Stages[len(r.Stages)-1].Finished; !last.IsZero() && r.State == model.JobSucceeded {
 		add(phase{name: "Publish"}, last, r.Ended)

@@ -62,6 +62,7 @@ func running(n int, name string) (st model.JobStatus, now time.Time) {
 	st.Largest = nil
 	st.Stages = []model.StageStatus{{Kind: model.TaskMap, Tasks: 8, Done: 2, Running: 2, Rows: 250, RowsGoal: 1000,
 		Started: st.Submitted}}
+	st.Progress.Fraction = 0.12
 	return st, st.Submitted.Add(10 * time.Second)
 }
 
@@ -258,7 +259,7 @@ func TestARunningJobShowsItsProgress(t *testing.T) {
 	h := open(t, "", Config{Cluster: &fakeCluster{jobs: []model.JobStatus{st}}, Now: func() time.Time { return now }})
 	get(t, h, "/jobs/"+string(st.Job)).shows(http.StatusOK, "2 of 8 map tasks done, 2 running", "25 %, about 30 s left",
 		"250 of 1,000 rows", "sluice cancel "+string(st.Job)+" --coordinator c1:7400").lacks("Run it again")
-	get(t, h, "/").shows(http.StatusOK, "25 % done, about 30 s left in this stage")
+	get(t, h, "/").shows(http.StatusOK, "12 % done: read and partition, about 30 s left in this stage")
 }
 
 func TestAJobThatChangesRowsShowsItsCounts(t *testing.T) {

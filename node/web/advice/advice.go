@@ -89,10 +89,11 @@ func Of(r *history.Record) []Finding {
 	j := job{Record: r, seconds: r.Ended.Sub(r.Submitted).Seconds()}
 	found := []Finding{j.planning(), j.queued(), j.repeated(), j.spilled(), j.publishing(), j.decompressing(),
 		j.compressing()}
-	for i := range r.Stages {
-		found = append(found, j.uneven(&r.Stages[i]))
-	}
+	found = append(found, j.unevenStages()...)
 	found = slices.DeleteFunc(found, func(f Finding) bool { return f.Gain < max(leastShare*j.seconds, leastSeconds) })
+	if f := j.passes(); f.Title != "" { // however small the gain: the job has also multiplied its reads
+		found = append(found, f)
+	}
 	for i := range found {
 		j.fit(&found[i])
 	}
@@ -185,7 +186,12 @@ func StageName(s *model.StageStatus) string {
 	if s.Name != "" {
 		return s.Name
 	}
+	return KindName(s.Kind)
+}
+
+// KindName returns what the tasks of a kind do.
+func KindName(kind model.TaskKind) string {
 	return map[model.TaskKind]string{
 		model.TaskMap: "read and partition", model.TaskReduce: "fetch and write", model.TaskDirect: "read and write",
-	}[s.Kind]
+	}[kind]
 }

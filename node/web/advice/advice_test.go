@@ -58,6 +58,7 @@ func TestADeleteGetsNoOptionsOfOtherJobs(t *testing.T) {
 	r.Stages, r.Ended = r.Stages[1:], at(200)
 	r.Stages[0].Name, r.Stages[0].Kind = "rewrite", model.TaskDirect
 	r.Stages[0].Started, r.Stages[0].Lost = at(50), 100
+	r.Started = at(50)
 	r.Receipt.Codec = "gzip"
 	var all string
 	for _, f := range Of(r) {

@@ -14,11 +14,12 @@ const (
 
 // planning finds the time before the first stage.
 func (j job) planning() Finding {
-	if len(j.Stages) == 0 || j.Stages[0].Started.IsZero() {
+	if j.Planned().IsZero() {
 		return Finding{}
 	}
 	c := j.Receipt
-	f := Finding{Title: "The job began late", AtMost: true, Gain: j.Stages[0].Started.Sub(j.Submitted).Seconds()}
+	f := Finding{Title: "The job began late", AtMost: true,
+		Gain: j.Planned().Sub(j.Submitted).Seconds() - j.earlierTries()}
 	f.Evidence = text("%v of %v passed before the first task could begin. In that time the job planned %v.",
 		units.FloatSeconds(f.Gain), units.FloatSeconds(j.seconds), units.Counted(c.FilesIn, "input file"))
 	switch _, waits := j.Spec.Waits(); {

@@ -47,7 +47,7 @@ func (j job) uneven(s *model.StageStatus) Finding {
 	f.Gain, f.AtMost = gainOfEvenTasks(s, slow, usual, large)
 	f.Evidence = text("The slowest task took %v, %v %v.", units.FloatSeconds(slow.Seconds), name,
 		units.FloatSeconds(usual))
-	share := units.Percent(slow.Rows, s.Rows)
+	share := text(" It had %v of the rows%v.", units.Percent(slow.Rows, s.Rows), j.ofPass(s))
 	switch {
 	case !large:
 		f.Title = "One task was slow without having more data"
@@ -55,12 +55,12 @@ func (j job) uneven(s *model.StageStatus) Finding {
 			literal(slow.Executor))
 	case j.Rewrites(s):
 		f.Title = "One task wrote much more than the others"
-		f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)
+		f.Evidence = append(f.Evidence, share...)
 		f.Remedy = text("A task writes whole stored files again: a dataset with a smaller %v has more even tasks.",
 			literal("--target-file-size"))
 	case j.readsFiles(s):
 		f.Title = "One task read much more than the others"
-		f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)
+		f.Evidence = append(f.Evidence, share...)
 		f.Remedy, f.Better = j.smallerSplits(slow)
 	default:
 		f.Title = "One large partition made the job slow"
@@ -69,12 +69,20 @@ func (j job) uneven(s *model.StageStatus) Finding {
 			f.Evidence = append(j.describe(hot), f.Evidence...)
 		} else {
 			f.Title = "One task had many more rows than the others"
-			f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)
+			f.Evidence = append(f.Evidence, share...)
 		}
 		f.Remedy, f.Better = j.divide(hot, ok)
 		f = j.withKey(f, s)
 	}
 	return f
+}
+
+// ofPass returns the words after "rows" for a stage that writes only those of its pass.
+func (j job) ofPass(s *model.StageStatus) string {
+	if j.InPass(s) && s.Kind == model.TaskReduce {
+		return " of a pass"
+	}
+	return ""
 }
 
 // gainOfEvenTasks estimates the time that a stage would save if its slowest task were divided, or as fast as the
@@ -111,7 +119,7 @@ func (j job) single(s *model.StageStatus, slow model.TaskStatus) Finding {
 	if s.Kind != model.TaskReduce || len(j.Spec.Stages) > 0 || j.Receipt.ShuffleBytes < 2*pieces*leastSize {
 		return Finding{}
 	}
-	f := Finding{Title: "One task wrote all rows", Gain: slow.Seconds * (pieces - 1) / pieces, AtMost: true}
+	f := Finding{Title: "One task wrote all rows" + j.ofPass(s), Gain: slow.Seconds * (pieces - 1) / pieces, AtMost: true}
 	f.Evidence = text("It took %v of the job's %v, and no other task could run meanwhile.",
 		units.FloatSeconds(slow.Seconds), units.FloatSeconds(j.seconds))
 	hot, one := j.largestIn(slow)

@@ -55,16 +55,19 @@ class Forward(Display):
 
 
 def describe(state: State) -> tuple[str, float | None]:
-    """Returns the text for a state, and the fraction of the rows that is done if that is known."""
+    """Returns the text for a state, and the fraction of the job that is done if its size is known."""
     text = str(state["state"])
+    job = state.get("progress", {})
+    if "pass" in job:
+        text += f", pass {job['pass']} of {'' if job['pass'] == job['passes'] else 'about '}{job['passes']}"
+    if job.get("syncing"):
+        text += ", writing and syncing files"
     if state.get("detail"):
         text += f" ({state['detail']})"
-    done = None
     for stage in state["stages"]:
         if stage["running"] and stage["rows_goal"]:
-            done = min(stage["rows"] / stage["rows_goal"], 1.0)
             text += f" {stage['rows']:,} rows"
-    return text, done
+    return text, job.get("fraction") or None
 
 
 class Terminal(Display):

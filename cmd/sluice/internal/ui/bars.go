@@ -3,8 +3,8 @@ package ui
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,24 +30,19 @@ func writeLine(w io.Writer, v any) {
 const (
 	barsAfter  = 300 * time.Millisecond
 	barRefresh = 125 * time.Millisecond
-	barWidth   = 24
+	barWidth   = 20
 	barSteps   = 1000
 )
 
-// bars draws a bar for each stage, below a line with the state of the job. Close removes them, because the receipt has
-// the same figures.
+// bars draws one bar for a job, below a line with its state. Close removes both, because the receipt has the same
+// figures.
 type bars struct {
-	console *Console
-	clock   *clock
-	box     *mpb.Progress
-	head    atomic.Pointer[string]
-	lanes   []*laneBar
-	all     []*mpb.Bar
-}
-
-type laneBar struct {
-	bar  *mpb.Bar
-	text atomic.Pointer[string]
+	console    *Console
+	clock      *clock
+	box        *mpb.Progress
+	head, text atomic.Pointer[string]
+	bar        *mpb.Bar // nil until there is a lane
+	all        []*mpb.Bar
 }
 
 func (b *bars) Update(s Snapshot) {
@@ -60,17 +55,46 @@ func (b *bars) Update(s Snapshot) {
 	if s.What != "" {
 		head = s.What + "  " + s.State
 	}
+	if s.Job != nil && s.Job.Pass > 0 {
+		head += ", " + s.Job.PassText()
+	}
 	if s.Detail != "" {
 		head += " (" + s.Detail + ")"
 	}
 	head += "  " + units.Seconds(b.clock.elapsed())
 	b.head.Store(&head)
-	for i, l := range s.Lanes {
-		if i == len(b.lanes) {
-			b.lanes = append(b.lanes, b.addLane(l))
-		}
-		b.lanes[i].show(b.clock, l)
+	if len(s.Lanes) > 0 {
+		b.show(s)
 	}
+}
+
+// show sets the bar, and next to it what happens now.
+func (b *bars) show(s Snapshot) {
+	if b.bar == nil {
+		b.bar = b.box.New(barSteps, mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
+			mpb.PrependDecorators(decor.Name(" ")),
+			mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return load(&b.text) })))
+		b.all = append(b.all, b.bar)
+	}
+	l := s.Lanes[len(s.Lanes)-1]
+	if i := slices.IndexFunc(s.Lanes, func(l Lane) bool { return l.Done < l.Tasks }); i >= 0 {
+		l = s.Lanes[i]
+	}
+	fraction, text := l.fraction(), b.clock.brief(l)
+	if s.Job != nil {
+		switch {
+		case s.State == string(model.JobPublishing):
+			text = s.State
+		case s.Job.Syncing:
+			text = model.SyncingText
+		default:
+			text = l.label + ": " + cmp.Or(text, l.count())
+		}
+		fraction = s.Job.Fraction
+		text = units.Share(fraction) + "  " + text
+	}
+	b.text.Store(&text)
+	b.bar.SetCurrent(min(int64(fraction*barSteps), barSteps-1)) // mpb cannot change a complete bar
 }
 
 // start draws the line with the state.
@@ -86,32 +110,11 @@ func (b *bars) start() {
 	b.all = append(b.all, head)
 }
 
-func (b *bars) addLane(l Lane) *laneBar {
-	name := l.Name
-	if name == string(model.TaskDirect) { // users need not know that its tasks write without a shuffle
-		name = "write"
-	}
-	lb := &laneBar{}
-	lb.bar = b.box.New(barSteps, mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
-		mpb.PrependDecorators(decor.Name(fmt.Sprintf("  %-7s", name))),
-		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return load(&lb.text) })),
-	)
-	b.all = append(b.all, lb.bar)
-	return lb
-}
-
 func load(p *atomic.Pointer[string]) string {
 	if s := p.Load(); s != nil {
 		return *s
 	}
 	return ""
-}
-
-func (lb *laneBar) show(c *clock, l Lane) {
-	text := c.brief(l)
-	lb.text.Store(&text)
-	// The bar never reaches its last step: mpb cannot set a complete bar back, and a stage repeats lost tasks.
-	lb.bar.SetCurrent(min(int64(l.fraction()*barSteps), barSteps-1))
 }
 
 // brief returns the rows and the remaining time of a lane, which leave room for its bar on a terminal of 80 columns.

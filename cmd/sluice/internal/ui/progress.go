@@ -32,6 +32,18 @@ type Snapshot struct {
 	Detail string // the reason for waiting, or the publish step
 	Ended  bool
 	Lanes  []Lane // stages in their order
+	// Job is nil for a command that is no job. Its only lane then has its progress.
+	Job *model.JobProgress
+}
+
+// isUnderway reports whether a job runs, and has a progress to show. p may be nil.
+func isUnderway(state model.JobState, p *model.JobProgress) bool {
+	return state == model.JobRunning && p != nil && *p != model.JobProgress{}
+}
+
+// progressText returns a text such as "12 %, pass 2 of about 10".
+func progressText(p *model.JobProgress) string {
+	return strings.TrimSuffix(units.Share(p.Fraction)+", "+p.Activity(), ", ")
 }
 
 // Lane is one stage.
@@ -45,6 +57,9 @@ type Lane struct {
 	RowsGoal int64  `json:"rows_goal"`
 	Bytes    int64  `json:"bytes"`
 	Files    int64  `json:"files"`
+
+	number int    // of the stage; names can repeat
+	label  string // stands next to the bar of a job
 }
 
 func (l Lane) active() bool { return l.Running > 0 || l.Done > 0 || l.Rows > 0 }
@@ -77,15 +92,20 @@ func (l Lane) fraction() float64 {
 
 // Of returns the snapshot of a job.
 func Of(st model.JobStatus) Snapshot {
-	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: Escaped(st.Detail), Ended: st.State.Terminal()}
+	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: Escaped(st.Detail), Ended: st.State.Terminal(),
+		Job: &st.Progress}
 	for _, g := range st.Stages {
 		name := string(g.Kind)
 		if len(st.Spec.Stages) == 0 && g.Name != "" { // passes and the rewrite follow other stages of their kind
 			name = g.Name
 		}
+		label := string(g.Kind)
+		if g.Kind == model.TaskDirect { // users need not know that its tasks write without a shuffle
+			label = "write"
+		}
 		s.Lanes = append(s.Lanes, Lane{
 			Name: name, Unit: "tasks", Tasks: g.Tasks, Done: g.Done, Running: g.Running,
-			Rows: g.Rows, RowsGoal: g.RowsGoal, Bytes: g.Bytes, Files: g.Files,
+			Rows: g.Rows, RowsGoal: g.RowsGoal, Bytes: g.Bytes, Files: g.Files, number: g.Stage, label: label,
 		})
 	}
 	return s
@@ -120,26 +140,29 @@ func (nothing) Close()          {}
 type clock struct {
 	now    func() time.Time
 	start  time.Time
-	began  map[string]time.Time
-	closed map[string]time.Time
+	began  map[int]time.Time // by the number of the lane
+	closed map[int]time.Time
 }
 
 func newClock(now func() time.Time) *clock {
-	return &clock{now: now, start: now(), began: map[string]time.Time{}, closed: map[string]time.Time{}}
+	return &clock{now: now, start: now(), began: map[int]time.Time{}, closed: map[int]time.Time{}}
 }
 
 // see records the lanes that have begun or ended.
 func (c *clock) see(s Snapshot) {
 	now := c.now()
+	if len(s.Lanes) == 0 { // a job that is planned again numbers its stages from the beginning
+		clear(c.began)
+	}
 	for _, l := range s.Lanes {
-		if _, ok := c.began[l.Name]; !ok && l.active() {
-			c.began[l.Name] = now
+		if _, ok := c.began[l.number]; !ok && l.active() {
+			c.began[l.number] = now
 		}
-		if _, ok := c.closed[l.Name]; !ok && l.ended() {
-			c.closed[l.Name] = now
+		if _, ok := c.closed[l.number]; !ok && l.ended() {
+			c.closed[l.number] = now
 		}
 		if !l.ended() {
-			delete(c.closed, l.Name) // tasks with lost outputs run again
+			delete(c.closed, l.number) // tasks with lost outputs run again
 		}
 	}
 }
@@ -148,11 +171,11 @@ func (c *clock) elapsed() time.Duration { return c.now().Sub(c.start) }
 
 // worked returns the time that a lane has been active.
 func (c *clock) worked(l Lane) time.Duration {
-	began, ok := c.began[l.Name]
+	began, ok := c.began[l.number]
 	if !ok {
 		return 0
 	}
-	if end, ok := c.closed[l.Name]; ok {
+	if end, ok := c.closed[l.number]; ok {
 		return end.Sub(began)
 	}
 	return c.now().Sub(began)
@@ -229,6 +252,9 @@ func (p *plain) Update(s Snapshot) {
 // line returns the text of all active lanes.
 func (p *plain) line(s Snapshot) string {
 	b := s.State
+	if isUnderway(model.JobState(s.State), s.Job) {
+		b += " " + progressText(s.Job)
+	}
 	if s.Detail != "" {
 		b += " (" + s.Detail + ")"
 	}
@@ -262,13 +288,14 @@ func (p *jsonLines) Update(s Snapshot) {
 		return
 	}
 	line := struct {
-		Time    time.Time `json:"time"`
-		What    string    `json:"id"`
-		State   string    `json:"state"`
-		Detail  string    `json:"detail,omitempty"`
-		Elapsed float64   `json:"elapsed_seconds"`
-		Lanes   []Lane    `json:"stages"`
-	}{p.last, s.What, s.State, s.Detail, p.clock.elapsed().Seconds(), append([]Lane{}, s.Lanes...)}
+		Time    time.Time          `json:"time"`
+		What    string             `json:"id"`
+		State   string             `json:"state"`
+		Detail  string             `json:"detail,omitempty"`
+		Elapsed float64            `json:"elapsed_seconds"`
+		Job     *model.JobProgress `json:"progress,omitempty"`
+		Lanes   []Lane             `json:"stages"`
+	}{p.last, s.What, s.State, s.Detail, p.clock.elapsed().Seconds(), s.Job, append([]Lane{}, s.Lanes...)}
 	if p.out.json.Load() != nil {
 		writeLine(unchanged{p.out}, line)
 		return

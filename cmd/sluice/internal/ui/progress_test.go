@@ -3,6 +3,7 @@ package ui
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,11 @@ func (pl *player) at(d time.Duration, st model.JobStatus) {
 
 func statusOf(state model.JobState, stages ...model.StageStatus) model.JobStatus {
 	return model.JobStatus{Job: "20210828-120000-0a1b2c3d", State: state, Stages: stages}
+}
+
+func with(p model.JobProgress, st model.JobStatus) model.JobStatus {
+	st.Progress = p
+	return st
 }
 
 func mapping(done int, rows int64) model.StageStatus {
@@ -135,24 +141,8 @@ func TestBarsLetLogLinesThrough(t *testing.T) {
 		t.Fatal("a job that has just begun shows no bar")
 	}
 	pl.at(time.Second, statusOf(model.JobRunning, mapping(1, 250), reducing(0, 0)))
-	if b.box == nil || len(b.lanes) != 2 {
-		t.Fatalf("want two bars, got %d", len(b.lanes))
-	}
-	if got := load(&b.lanes[0].text); got != "250 of 1,000 rows" {
-		t.Errorf("got %q, want 250 of 1,000 rows", got)
-	}
 	if _, err := b.console.Write([]byte("a line of the log\n")); err != nil {
 		t.Fatal(err)
-	}
-	pl.at(2*time.Second, statusOf(model.JobRunning, mapping(2, 500), reducing(0, 0)))
-	if got := load(&b.lanes[0].text); !strings.HasPrefix(got, "500 of 1,000 rows, ") || !strings.HasSuffix(got, " left") {
-		t.Errorf("got %q, want the rows and the time left", got)
-	}
-	// A stage whose outputs were lost goes back.
-	pl.at(2*time.Second, statusOf(model.JobRunning, mapping(4, 1000), reducing(0, 0)))
-	pl.at(3*time.Second, statusOf(model.JobRunning, mapping(3, 750), reducing(0, 0)))
-	if got := b.lanes[0].bar.Current(); got != 750 {
-		t.Errorf("the bar stands at %d of %d, want 750", got, barSteps)
 	}
 	pl.p.Close()
 	if !strings.Contains(pl.out.String(), "a line of the log\n") {
@@ -163,14 +153,70 @@ func TestBarsLetLogLinesThrough(t *testing.T) {
 	}
 }
 
+func TestOneBarShowsTheJobAndSaysWhatItDoes(t *testing.T) {
+	pl := newPlayer(t, ProgressAuto, true)
+	defer pl.p.Close()
+	b, _ := pl.p.(*bars)
+	for i, c := range []struct {
+		st         model.JobStatus
+		head, text string
+		steps      int64
+	}{
+		{with(model.JobProgress{Fraction: 0.125, Pass: 2, Passes: 10}, statusOf(model.JobRunning, mapping(1, 250))),
+			"running, pass 2 of about 10", "12 %  map: 250 of 1,000 rows", 125},
+		{with(model.JobProgress{Fraction: 0.25}, statusOf(model.JobRunning, mapping(2, 500))),
+			"running  ", "25 %  map: 500 of 1,000 rows, 1 s left", 250},
+		{with(model.JobProgress{Fraction: 0.99, Pass: 9, Passes: 9, Syncing: true},
+			statusOf(model.JobRunning, mapping(4, 1000), reducing(1, 1000))),
+			"running, pass 9 of 9", "99 %  writing and syncing files", 990},
+		{with(model.JobProgress{Fraction: 0.99}, statusOf(model.JobPublishing, mapping(4, 1000), reducing(2, 1000))),
+			"publishing", "99 %  publishing", 990},
+	} {
+		pl.at(time.Duration(i+1)*time.Second, c.st)
+		head, text := load(&b.head), load(&b.text)
+		if !strings.Contains(head, c.head) || text != c.text || b.bar.Current() != c.steps || len(b.all) != 2 {
+			t.Errorf("got %q and %q at %d, want %q and %q at %d", head, text, b.bar.Current(), c.head, c.text, c.steps)
+		}
+	}
+}
+
+func TestListsShowProgressAndFilesThatWait(t *testing.T) {
+	aside := &model.Receipt{Landing: &model.LandingReceipt{SetAside: []model.SetAside{{Path: "a.csv"}}}}
+	waits := model.JobStatus{State: model.JobSucceeded, Receipt: aside}
+	schedule := model.JobStatus{State: model.JobRunning, Spec: model.JobSpec{Every: "1h"},
+		Schedule: &model.ScheduleStatus{Idle: new(aside.Run())}}
+	accepted, acceptedRuns := waits, schedule
+	accepted.Spec.OnBadFile, acceptedRuns.Spec.OnBadFile = model.BadFileSkip, model.BadFileSkip
+	for _, c := range []struct {
+		list func(io.Writer, []model.JobStatus, time.Time) error
+		job  model.JobStatus
+		want string
+	}{
+		{Jobs, with(model.JobProgress{Fraction: 0.18, Pass: 2, Passes: 10}, statusOf(model.JobRunning)),
+			"running (18 %, pass 2 of about 10)"},
+		{Jobs, waits, "succeeded (files wait)"},
+		{Jobs, accepted, "succeeded  "},
+		{Jobs, schedule, "running (every 1h, files wait)"},
+		{Schedules, schedule, "running (files wait)"},
+		{Schedules, acceptedRuns, "running  "},
+	} {
+		var out bytes.Buffer
+		if err := c.list(&out, []model.JobStatus{c.job}, begin); err != nil || !strings.Contains(out.String(), c.want) {
+			t.Errorf("want %q, got %v:\n%s", c.want, err, &out)
+		}
+	}
+}
+
 func TestPlainProgressLeavesOutEarlierPasses(t *testing.T) {
 	pl := newPlayer(t, ProgressPlain, false)
 	stages := []model.StageStatus{mapping(4, 1000), reducing(2, 1000), mapping(4, 1000), reducing(1, 600)}
 	for i, name := range []string{"map, pass 1", "reduce, pass 1", "map, pass 2", "reduce, pass 2"} {
 		stages[i].Name = name
 	}
-	pl.at(20*time.Second, statusOf(model.JobRunning, stages...))
-	if got := pl.out.String(); !strings.HasPrefix(got, "running  map, pass 2 4/4 tasks  reduce, pass 2 1/2 tasks") {
+	pl.at(20*time.Second, with(model.JobProgress{Fraction: 0.18, Pass: 2, Passes: 10},
+		statusOf(model.JobRunning, stages...)))
+	const want = "running 18 %, pass 2 of about 10  map, pass 2 4/4 tasks  reduce, pass 2 1/2 tasks"
+	if got := pl.out.String(); !strings.HasPrefix(got, want) {
 		t.Errorf("got %q", got)
 	}
 }

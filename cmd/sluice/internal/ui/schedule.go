@@ -74,8 +74,8 @@ func Schedules(w io.Writer, all []model.JobStatus, now time.Time) error {
 		} else if !s.Next.IsZero() {
 			next = "in " + units.Seconds(max(s.Next.Sub(now), 0))
 		}
-		t.AppendRow([]any{j.Job, j.Name, j.Spec.Every, j.State, last, next, s.Failures, Count(s.Jobs), Count(s.Files),
-			Count(s.Rows)})
+		t.AppendRow([]any{j.Job, j.Name, j.Spec.Every, stateInList(&j), last, next, s.Failures, Count(s.Jobs),
+			Count(s.Files), Count(s.Rows)})
 	}
 	return block(w, t)
 }
@@ -99,11 +99,7 @@ func (p *printer) schedule(s *model.ScheduleStatus, now time.Time) {
 		t.AppendRow([]any{r.Job, since(now, r.Ended), units.Duration(r.Ended.Sub(r.Began)), runResult(r)})
 	}
 	p.table(t.Render())
-	if s.Idle == nil { // the last round has loaded files, and may have compacted them
-		last := s.Runs[len(s.Runs)-1]
-		if last.Compaction && len(s.Runs) > 1 {
-			p.notes(s.Runs[len(s.Runs)-2].OnWaitingFiles())
-		}
-		p.notes(last.OnWaitingFiles())
+	if s.Idle == nil { // else its notes are above
+		p.notes(s.OnWaitingFiles())
 	}
 }

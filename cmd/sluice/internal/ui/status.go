@@ -23,18 +23,31 @@ func Jobs(w io.Writer, jobs []model.JobStatus, now time.Time) error {
 		for _, g := range j.Stages {
 			done, all = done+g.Done, all+g.Tasks
 		}
-		state := string(j.State)
-		if j.Failure.HasCode(model.CodeUnsettled) {
-			state += " (unsettled)"
-		}
+		var remarks []string
 		if j.Schedule != nil && j.Spec.Every != "" {
-			state += " (every " + j.Spec.Every + ")"
+			remarks = append(remarks, "every "+j.Spec.Every)
 			j.RowsTotal = j.Schedule.Rows
+		} else if isUnderway(j.State, &j.Progress) {
+			remarks = append(remarks, progressText(&j.Progress))
 		}
-		t.AppendRow([]any{j.Job, j.Name, state, since(now, j.Submitted), units.Seconds(age(j, now)),
+		t.AppendRow([]any{j.Job, j.Name, stateInList(&j, remarks...), since(now, j.Submitted), units.Seconds(age(j, now)),
 			fmt.Sprintf("%d/%d", done, all), Count(j.RowsTotal)})
 	}
 	return block(w, t)
+}
+
+// stateInList returns the state of a job or a schedule with some remarks, and with what needs a person.
+func stateInList(j *model.JobStatus, remarks ...string) string {
+	if j.Failure.HasCode(model.CodeUnsettled) {
+		remarks = append(remarks, "unsettled")
+	}
+	if j.HasWaitingFiles() {
+		remarks = append(remarks, "files wait")
+	}
+	if len(remarks) == 0 {
+		return string(j.State)
+	}
+	return fmt.Sprintf("%s (%s)", j.State, strings.Join(remarks, ", "))
 }
 
 // age returns the time since the submission of a job, or until its end.
@@ -95,6 +108,9 @@ func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 		state += " (" + j.Detail + ")"
 	}
 	p.pair("state", "%s", state)
+	if isUnderway(j.State, &j.Progress) {
+		p.pair("progress", "%s", progressText(&j.Progress))
+	}
 	p.pair("submitted", "%s, %s", j.Submitted.Format(time.RFC3339), since(now, j.Submitted))
 	p.pair("time", "%s", units.Duration(age(j, now)))
 	if j.Failure != nil {

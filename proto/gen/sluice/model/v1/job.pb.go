@@ -1192,7 +1192,7 @@ type StageStatus struct {
 	TaskSeconds *Quantiles `protobuf:"bytes,17,opt,name=task_seconds,json=taskSeconds" json:"task_seconds,omitempty"`
 	// How the attempts spent their time; absent if their executors do not measure it.
 	WorkSeconds *WorkTime `protobuf:"bytes,18,opt,name=work_seconds,json=workSeconds" json:"work_seconds,omitempty"`
-	// The name of the stage; empty in jobs without programs.
+	// The name of the stage in a job with programs or passes, and of the rewrite; else empty.
 	Name string `protobuf:"bytes,400,opt,name=name" json:"name,omitempty"`
 	// The largest number of its attempts that ran at the same time.
 	MostRunning int64 `protobuf:"varint,19,opt,name=most_running,json=mostRunning" json:"most_running,omitempty"`
@@ -1884,7 +1884,9 @@ type JobStatus struct {
 	// Why the job waits for other jobs before it is planned; the detail has it, too.
 	WaitsFor string `protobuf:"bytes,331,opt,name=waits_for,json=waitsFor" json:"waits_for,omitempty"`
 	// The id of the submission that started the job; empty if it had none.
-	Request       string `protobuf:"bytes,170,opt,name=request" json:"request,omitempty"`
+	Request string `protobuf:"bytes,170,opt,name=request" json:"request,omitempty"`
+	// How far the job has come; absent before it has done anything, and after a failure.
+	Progress      *JobProgress `protobuf:"bytes,46,opt,name=progress" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2087,6 +2089,86 @@ func (x *JobStatus) GetRequest() string {
 	return ""
 }
 
+func (x *JobStatus) GetProgress() *JobProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+// JobProgress is how far a job has come as a whole.
+type JobProgress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The finished part of the job, from 0 to 1.
+	Fraction float64 `protobuf:"fixed64,1,opt,name=fraction" json:"fraction,omitempty"`
+	// The number of the current pass, from 1; 0 outside of passes.
+	Pass int64 `protobuf:"varint,2,opt,name=pass" json:"pass,omitempty"`
+	// The expected number of all passes; 0 outside of passes.
+	Passes int64 `protobuf:"varint,3,opt,name=passes" json:"passes,omitempty"`
+	// The tasks have got all rows, and complete their files.
+	Syncing       bool `protobuf:"varint,4,opt,name=syncing" json:"syncing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobProgress) Reset() {
+	*x = JobProgress{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobProgress) ProtoMessage() {}
+
+func (x *JobProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
+func (*JobProgress) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *JobProgress) GetFraction() float64 {
+	if x != nil {
+		return x.Fraction
+	}
+	return 0
+}
+
+func (x *JobProgress) GetPass() int64 {
+	if x != nil {
+		return x.Pass
+	}
+	return 0
+}
+
+func (x *JobProgress) GetPasses() int64 {
+	if x != nil {
+		return x.Passes
+	}
+	return 0
+}
+
+func (x *JobProgress) GetSyncing() bool {
+	if x != nil {
+		return x.Syncing
+	}
+	return false
+}
+
 // ScheduleStatus is the state of a schedule.
 type ScheduleStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2112,7 +2194,7 @@ type ScheduleStatus struct {
 
 func (x *ScheduleStatus) Reset() {
 	*x = ScheduleStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2206,7 @@ func (x *ScheduleStatus) String() string {
 func (*ScheduleStatus) ProtoMessage() {}
 
 func (x *ScheduleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2219,7 @@ func (x *ScheduleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleStatus.ProtoReflect.Descriptor instead.
 func (*ScheduleStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ScheduleStatus) GetNext() *timestamppb.Timestamp {
@@ -2231,7 +2313,7 @@ type ScheduleRun struct {
 
 func (x *ScheduleRun) Reset() {
 	*x = ScheduleRun{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2325,7 @@ func (x *ScheduleRun) String() string {
 func (*ScheduleRun) ProtoMessage() {}
 
 func (x *ScheduleRun) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2338,7 @@ func (x *ScheduleRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRun.ProtoReflect.Descriptor instead.
 func (*ScheduleRun) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ScheduleRun) GetJob() string {
@@ -2371,7 +2453,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2465,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2478,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Note) GetCode() string {
@@ -2546,7 +2628,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2640,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2653,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Receipt) GetJob() string {
@@ -2933,7 +3015,7 @@ type Removal struct {
 
 func (x *Removal) Reset() {
 	*x = Removal{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2945,7 +3027,7 @@ func (x *Removal) String() string {
 func (*Removal) ProtoMessage() {}
 
 func (x *Removal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2958,7 +3040,7 @@ func (x *Removal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Removal.ProtoReflect.Descriptor instead.
 func (*Removal) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Removal) GetPartitions() *Figure {
@@ -3037,7 +3119,7 @@ type LandingReceipt struct {
 
 func (x *LandingReceipt) Reset() {
 	*x = LandingReceipt{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3131,7 @@ func (x *LandingReceipt) String() string {
 func (*LandingReceipt) ProtoMessage() {}
 
 func (x *LandingReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3144,7 @@ func (x *LandingReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LandingReceipt.ProtoReflect.Descriptor instead.
 func (*LandingReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LandingReceipt) GetReadList() string {
@@ -3145,7 +3227,7 @@ type SetAside struct {
 
 func (x *SetAside) Reset() {
 	*x = SetAside{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3157,7 +3239,7 @@ func (x *SetAside) String() string {
 func (*SetAside) ProtoMessage() {}
 
 func (x *SetAside) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3170,7 +3252,7 @@ func (x *SetAside) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAside.ProtoReflect.Descriptor instead.
 func (*SetAside) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetAside) GetPath() string {
@@ -3240,7 +3322,7 @@ type ExecutorStatus struct {
 
 func (x *ExecutorStatus) Reset() {
 	*x = ExecutorStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3334,7 @@ func (x *ExecutorStatus) String() string {
 func (*ExecutorStatus) ProtoMessage() {}
 
 func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3347,7 @@ func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorStatus.ProtoReflect.Descriptor instead.
 func (*ExecutorStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExecutorStatus) GetExecutor() string {
@@ -3406,7 +3488,7 @@ type RowChanges struct {
 
 func (x *RowChanges) Reset() {
 	*x = RowChanges{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3500,7 @@ func (x *RowChanges) String() string {
 func (*RowChanges) ProtoMessage() {}
 
 func (x *RowChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3513,7 @@ func (x *RowChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowChanges.ProtoReflect.Descriptor instead.
 func (*RowChanges) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RowChanges) GetInserted() int64 {
@@ -3533,7 +3615,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3545,7 +3627,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3558,7 +3640,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{19}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Evidence) GetBefore() uint64 {
@@ -3784,7 +3866,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\x12!\n" +
 	"\finput_format\x18\b \x01(\tR\vinputFormat\x12\x1f\n" +
 	"\vinput_codec\x18\t \x01(\tR\n" +
-	"inputCodec\"\xd6\a\n" +
+	"inputCodec\"\x90\b\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3811,7 +3893,13 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\bwarnings\x18\x99\a \x03(\tR\bwarnings\x129\n" +
 	"\fnote_details\x18\xca\x02 \x03(\v2\x15.sluice.model.v1.NoteR\vnoteDetails\x12\x1c\n" +
 	"\twaits_for\x18\xcb\x02 \x01(\tR\bwaitsFor\x12\x19\n" +
-	"\arequest\x18\xaa\x01 \x01(\tR\arequest\"\x98\x02\n" +
+	"\arequest\x18\xaa\x01 \x01(\tR\arequest\x128\n" +
+	"\bprogress\x18. \x01(\v2\x1c.sluice.model.v1.JobProgressR\bprogress\"o\n" +
+	"\vJobProgress\x12\x1a\n" +
+	"\bfraction\x18\x01 \x01(\x01R\bfraction\x12\x12\n" +
+	"\x04pass\x18\x02 \x01(\x03R\x04pass\x12\x16\n" +
+	"\x06passes\x18\x03 \x01(\x03R\x06passes\x12\x18\n" +
+	"\asyncing\x18\x04 \x01(\bR\asyncing\"\x98\x02\n" +
 	"\x0eScheduleStatus\x12.\n" +
 	"\x04next\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04next\x12\x18\n" +
 	"\acurrent\x18\x02 \x01(\tR\acurrent\x12\x1a\n" +
@@ -3982,7 +4070,7 @@ func file_sluice_model_v1_job_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_job_proto_rawDescData
 }
 
-var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 0: sluice.model.v1.JobSpec
 	(*NamedInput)(nil),            // 1: sluice.model.v1.NamedInput
@@ -3994,38 +4082,39 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*Figure)(nil),                // 7: sluice.model.v1.Figure
 	(*PlanFigures)(nil),           // 8: sluice.model.v1.PlanFigures
 	(*JobStatus)(nil),             // 9: sluice.model.v1.JobStatus
-	(*ScheduleStatus)(nil),        // 10: sluice.model.v1.ScheduleStatus
-	(*ScheduleRun)(nil),           // 11: sluice.model.v1.ScheduleRun
-	(*Note)(nil),                  // 12: sluice.model.v1.Note
-	(*Receipt)(nil),               // 13: sluice.model.v1.Receipt
-	(*Removal)(nil),               // 14: sluice.model.v1.Removal
-	(*LandingReceipt)(nil),        // 15: sluice.model.v1.LandingReceipt
-	(*SetAside)(nil),              // 16: sluice.model.v1.SetAside
-	(*ExecutorStatus)(nil),        // 17: sluice.model.v1.ExecutorStatus
-	(*RowChanges)(nil),            // 18: sluice.model.v1.RowChanges
-	(*Evidence)(nil),              // 19: sluice.model.v1.Evidence
-	(*TextOptions)(nil),           // 20: sluice.model.v1.TextOptions
-	(*Encryption)(nil),            // 21: sluice.model.v1.Encryption
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-	(*WorkTime)(nil),              // 23: sluice.model.v1.WorkTime
-	(*Failure)(nil),               // 24: sluice.model.v1.Failure
-	(*FetchCounters)(nil),         // 25: sluice.model.v1.FetchCounters
-	(*ValueSize)(nil),             // 26: sluice.model.v1.ValueSize
-	(*ContentHash)(nil),           // 27: sluice.model.v1.ContentHash
-	(*BadFile)(nil),               // 28: sluice.model.v1.BadFile
-	(*StoreUse)(nil),              // 29: sluice.model.v1.StoreUse
-	(*BadRecords)(nil),            // 30: sluice.model.v1.BadRecords
-	(*TableReceipt)(nil),          // 31: sluice.model.v1.TableReceipt
+	(*JobProgress)(nil),           // 10: sluice.model.v1.JobProgress
+	(*ScheduleStatus)(nil),        // 11: sluice.model.v1.ScheduleStatus
+	(*ScheduleRun)(nil),           // 12: sluice.model.v1.ScheduleRun
+	(*Note)(nil),                  // 13: sluice.model.v1.Note
+	(*Receipt)(nil),               // 14: sluice.model.v1.Receipt
+	(*Removal)(nil),               // 15: sluice.model.v1.Removal
+	(*LandingReceipt)(nil),        // 16: sluice.model.v1.LandingReceipt
+	(*SetAside)(nil),              // 17: sluice.model.v1.SetAside
+	(*ExecutorStatus)(nil),        // 18: sluice.model.v1.ExecutorStatus
+	(*RowChanges)(nil),            // 19: sluice.model.v1.RowChanges
+	(*Evidence)(nil),              // 20: sluice.model.v1.Evidence
+	(*TextOptions)(nil),           // 21: sluice.model.v1.TextOptions
+	(*Encryption)(nil),            // 22: sluice.model.v1.Encryption
+	(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
+	(*WorkTime)(nil),              // 24: sluice.model.v1.WorkTime
+	(*Failure)(nil),               // 25: sluice.model.v1.Failure
+	(*FetchCounters)(nil),         // 26: sluice.model.v1.FetchCounters
+	(*ValueSize)(nil),             // 27: sluice.model.v1.ValueSize
+	(*ContentHash)(nil),           // 28: sluice.model.v1.ContentHash
+	(*BadFile)(nil),               // 29: sluice.model.v1.BadFile
+	(*StoreUse)(nil),              // 30: sluice.model.v1.StoreUse
+	(*BadRecords)(nil),            // 31: sluice.model.v1.BadRecords
+	(*TableReceipt)(nil),          // 32: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
-	20, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
-	21, // 1: sluice.model.v1.JobSpec.encryption:type_name -> sluice.model.v1.Encryption
+	21, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
+	22, // 1: sluice.model.v1.JobSpec.encryption:type_name -> sluice.model.v1.Encryption
 	1,  // 2: sluice.model.v1.JobSpec.inputs:type_name -> sluice.model.v1.NamedInput
 	2,  // 3: sluice.model.v1.JobSpec.stages:type_name -> sluice.model.v1.StageSpec
-	22, // 4: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
-	22, // 5: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
+	23, // 4: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
+	23, // 5: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
 	4,  // 6: sluice.model.v1.StageStatus.task_seconds:type_name -> sluice.model.v1.Quantiles
-	23, // 7: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
+	24, // 7: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
 	7,  // 8: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
 	7,  // 9: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
 	7,  // 10: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
@@ -4033,51 +4122,52 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	7,  // 12: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
 	7,  // 13: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
 	7,  // 14: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
-	22, // 15: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
-	22, // 16: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
+	23, // 15: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
+	23, // 16: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
 	0,  // 17: sluice.model.v1.JobStatus.spec:type_name -> sluice.model.v1.JobSpec
 	3,  // 18: sluice.model.v1.JobStatus.stages:type_name -> sluice.model.v1.StageStatus
-	24, // 19: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
-	13, // 20: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
+	25, // 19: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
+	14, // 20: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
 	8,  // 21: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
 	5,  // 22: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
 	6,  // 23: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
 	5,  // 24: sluice.model.v1.JobStatus.failed:type_name -> sluice.model.v1.TaskStatus
-	10, // 25: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
-	12, // 26: sluice.model.v1.JobStatus.note_details:type_name -> sluice.model.v1.Note
-	22, // 27: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
-	11, // 28: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
-	11, // 29: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
-	22, // 30: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
-	22, // 31: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
-	12, // 32: sluice.model.v1.ScheduleRun.note_details:type_name -> sluice.model.v1.Note
-	22, // 33: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	22, // 34: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	22, // 35: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
-	25, // 36: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
-	26, // 37: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
-	27, // 38: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
-	24, // 39: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
-	28, // 40: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
-	29, // 41: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
-	30, // 42: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
-	12, // 43: sluice.model.v1.Receipt.note_details:type_name -> sluice.model.v1.Note
-	15, // 44: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
-	31, // 45: sluice.model.v1.Receipt.table:type_name -> sluice.model.v1.TableReceipt
-	14, // 46: sluice.model.v1.Receipt.removed:type_name -> sluice.model.v1.Removal
-	18, // 47: sluice.model.v1.Receipt.changes:type_name -> sluice.model.v1.RowChanges
-	7,  // 48: sluice.model.v1.Removal.partitions:type_name -> sluice.model.v1.Figure
-	7,  // 49: sluice.model.v1.Removal.files:type_name -> sluice.model.v1.Figure
-	7,  // 50: sluice.model.v1.Removal.rows:type_name -> sluice.model.v1.Figure
-	16, // 51: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
-	16, // 52: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
-	22, // 53: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	19, // 54: sluice.model.v1.RowChanges.evidence:type_name -> sluice.model.v1.Evidence
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	11, // 25: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
+	13, // 26: sluice.model.v1.JobStatus.note_details:type_name -> sluice.model.v1.Note
+	10, // 27: sluice.model.v1.JobStatus.progress:type_name -> sluice.model.v1.JobProgress
+	23, // 28: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
+	12, // 29: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
+	12, // 30: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
+	23, // 31: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
+	23, // 32: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
+	13, // 33: sluice.model.v1.ScheduleRun.note_details:type_name -> sluice.model.v1.Note
+	23, // 34: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	23, // 35: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	23, // 36: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	26, // 37: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
+	27, // 38: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
+	28, // 39: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
+	25, // 40: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
+	29, // 41: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
+	30, // 42: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
+	31, // 43: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
+	13, // 44: sluice.model.v1.Receipt.note_details:type_name -> sluice.model.v1.Note
+	16, // 45: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
+	32, // 46: sluice.model.v1.Receipt.table:type_name -> sluice.model.v1.TableReceipt
+	15, // 47: sluice.model.v1.Receipt.removed:type_name -> sluice.model.v1.Removal
+	19, // 48: sluice.model.v1.Receipt.changes:type_name -> sluice.model.v1.RowChanges
+	7,  // 49: sluice.model.v1.Removal.partitions:type_name -> sluice.model.v1.Figure
+	7,  // 50: sluice.model.v1.Removal.files:type_name -> sluice.model.v1.Figure
+	7,  // 51: sluice.model.v1.Removal.rows:type_name -> sluice.model.v1.Figure
+	17, // 52: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
+	17, // 53: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
+	23, // 54: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	20, // 55: sluice.model.v1.RowChanges.evidence:type_name -> sluice.model.v1.Evidence
+	56, // [56:56] is the sub-list for method output_type
+	56, // [56:56] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
@@ -4094,7 +4184,7 @@ func file_sluice_model_v1_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_job_proto_rawDesc), len(file_sluice_model_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
