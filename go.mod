@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	github.com/Azure/azure-sdk-for-go/sdk/azcore v1.24.1 // errors and options of the Azure client
 	github.com/Azure/azure-sdk-for-go/sdk/storage/azblob v1.8.4 // signs single requests; its retries are off
+	github.com/KimMachineGun/automemlimit v1.0.2 // the memory limit of a container, also that of a parent group
 	github.com/RoaringBitmap/roaring/v2 v2.37.0 // deletion vectors of Delta and Iceberg
 	github.com/a-h/templ v0.3.1118 // the web page; html/template would make the linker keep all methods
 	github.com/andybalholm/brotli v1.3.0 // input pages in Brotli
@@ -76,6 +77,7 @@ require (
 	github.com/ncruces/go-sqlite3-wasm/v6 v6.9.35500 // indirect
 	github.com/ncruces/julianday v1.0.0 // indirect
 	github.com/pandatix/go-abnf v0.5.5 // indirect
+	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // indirect
 	github.com/rivo/uniseg v0.4.7 // indirect
 	github.com/stretchr/objx v0.5.3 // indirect
 	github.com/stretchr/testify v1.12.1 // indirect
