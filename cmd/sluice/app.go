@@ -180,6 +180,7 @@ func (a *app) newRoot() *cobra.Command {
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
 		a.newUI(), a.newVersion(), a.newHoldRows(), a.newPutRows(), a.newRemoveRows(), a.newOutputColumns(),
+		a.newPrepareVolumes(),
 	)
 	wrapHelp(root)
 	return root

@@ -21,6 +21,7 @@ var envFlags = map[string]string{
 	"gossip-key-file": "SLUICE_GOSSIP_KEY_FILE",
 	"memory-limit":    "SLUICE_MEMORY_LIMIT",
 	"temp-dir":        "SLUICE_TEMP_DIR",
+	"temp-limit":      "SLUICE_TEMP_LIMIT",
 	"temp-reserve":    "SLUICE_TEMP_RESERVE",
 	"threads":         "SLUICE_THREADS",
 	"node":            "SLUICE_NODE",

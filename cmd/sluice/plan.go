@@ -107,7 +107,7 @@ func (a *app) planner(j job) (work.DryRun, error) {
 		return work.DryRun{}, err
 	}
 	execution, err := j.execution()
-	return work.DryRun{Slots: j.Slots, TempDirs: j.TempDir, AnyOutput: !j.DryRun,
+	return work.DryRun{Slots: j.Slots, TempDirs: j.TempDir, TempLimit: int64(j.TempLimit), AnyOutput: !j.DryRun,
 		Site: plan.Site{FS: a.fs, Threads: j.Threads,
 			Memory: int64(j.MemoryLimit), Execution: execution, DuckDB: (&process.DuckDB{Path: j.DuckDB}).Find}}, err
 }

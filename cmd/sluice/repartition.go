@@ -215,7 +215,7 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 		return st, nil, err
 	}
 	o := embedded.Options{
-		TempDirs: j.TempDir, TempReserve: j.tempReserve,
+		TempDirs: j.TempDir, TempLimit: int64(j.TempLimit), TempReserve: j.tempReserve,
 		Threads: j.wantedThreads, Slots: j.Slots, Memory: int64(j.MemoryLimit),
 		Execution: execution, Logger: a.logger(slog.LevelWarn), JobFile: j.file, DuckDB: j.DuckDB,
 		NoResume: j.temporary, ToResult: j.toResult, Compaction: j.compaction,

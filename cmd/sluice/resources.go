@@ -19,6 +19,7 @@ import (
 type resources struct {
 	MemoryLimit model.Size `json:"memory_limit,omitempty"`
 	TempDir     []string   `json:"temp_dir,omitempty"`
+	TempLimit   model.Size `json:"temp_limit,omitempty"`
 	TempReserve string     `json:"temp_reserve,omitempty"`
 	Threads     int        `json:"threads,omitempty"`
 	Slots       int        `json:"slots,omitempty"`
@@ -44,6 +45,8 @@ func (r *resources) bind(f *pflag.FlagSet) {
 	f.Var(&r.MemoryLimit, "memory-limit", memoryLimitHelp)
 	f.StringArrayVar(&r.TempDir, "temp-dir", nil,
 		"spill temporary data to `DIR`; repeat the flag to use several disks (default "+defaultTemp+")")
+	f.Var(&r.TempLimit, "temp-limit",
+		"store at most `SIZE` in each --temp-dir (default: the free disk space minus --temp-reserve)")
 	f.StringVar(&r.TempReserve, "temp-reserve", "",
 		"keep `SIZE`, or a share such as 20%, free on the disk of each --temp-dir (default: start no task in the last 5% or 1GiB, whichever is smaller)")
 	f.IntVar(&r.Threads, "threads", 0,
@@ -62,7 +65,7 @@ func duckDBFlag(f *pflag.FlagSet, path *string) {
 const defaultTemp = "/var/tmp/sluice-UID"
 
 // resourceFlags are the names of the flags that bind defines.
-var resourceFlags = []string{"memory-limit", "temp-dir", "temp-reserve", "threads", "slots", "duckdb"}
+var resourceFlags = []string{"memory-limit", "temp-dir", "temp-limit", "temp-reserve", "threads", "slots", "duckdb"}
 
 // settle checks the values and sets the defaults.
 func (r *resources) settle() error {
@@ -82,6 +85,9 @@ func (r *resources) settle() error {
 	}
 	if r.Slots < 0 || r.Slots > r.Threads {
 		return usagef("--slots %d: want at least 1 and at most the number of threads, %d", r.Slots, r.Threads)
+	}
+	if r.TempLimit < 0 {
+		return usagef("--temp-limit must not be negative")
 	}
 	limitProcessors(r.Threads)
 	var err error

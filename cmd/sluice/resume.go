@@ -61,7 +61,7 @@ Pass the same --temp-dir as before. The input, the job file and the output must 
 
 func (a *app) resume(ctx context.Context, id model.JobID, r resources, receipt, metrics, progress string) error {
 	o := embedded.Options{
-		TempDirs: r.TempDir, TempReserve: r.tempReserve,
+		TempDirs: r.TempDir, TempLimit: int64(r.TempLimit), TempReserve: r.tempReserve,
 		Threads: r.Threads, Slots: r.Slots, Memory: int64(r.MemoryLimit),
 		Logger: a.logger(slog.LevelWarn), DuckDB: r.DuckDB,
 	}

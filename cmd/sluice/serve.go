@@ -192,8 +192,6 @@ Manual: docs/operate/clusters.md`,
 		"`NAME` of the physical machine, so that --replicas puts its copies on different machines (default: detected; env SLUICE_NODE)")
 	durationVar(f, &o.LeaveTimeout, "leave-timeout", defaultLeaveTimeout,
 		"after SIGTERM, take at most `TIME` to hand over work and exit (default 8s)")
-	f.Var((*model.Size)(&o.TempLimit), "temp-limit",
-		"store at most `SIZE` in each --temp-dir (default: the free disk space minus --temp-reserve)")
 	durationVar(f, &o.KeepScratch, "keep-scratch", scratch.DefaultKeep,
 		"keep the temporary files of crashed executors for up to `TIME`, in case a job still needs them (default 24h)")
 	f.BoolVar(&o.RemoteBlocks, "remote-blocks", false,
@@ -201,7 +199,7 @@ Manual: docs/operate/clusters.md`,
 	f.BoolVar(&o.AllowExec, "allow-exec", false,
 		"let jobs run commands (sluice query --exec) on this machine; anyone who can submit a job can then run any program as this process's user")
 	r.bind(f)
-	section(f, sectionProcess, "leave-timeout", "temp-limit", "keep-scratch", "remote-blocks", "allow-exec")
+	section(f, sectionProcess, "leave-timeout", "keep-scratch", "remote-blocks", "allow-exec")
 	cl.bind(c, "", "`HOST:PORT` of the coordinator; separate several with commas (env SLUICE_COORDINATOR)")
 	cl.bindProcess(c)
 	return c
@@ -221,13 +219,14 @@ func (a *app) serveExecutor(ctx context.Context, o node.ExecutorOptions, r resou
 	if o.Protection, err = a.protection(cl, certs.Executor, o.Logger); err != nil {
 		return err
 	}
-	if o.LeaveTimeout < 0 || o.KeepScratch <= 0 || o.TempLimit < 0 {
-		return usagef("--leave-timeout and --temp-limit must not be negative, and --keep-scratch must be more than 0")
+	if o.LeaveTimeout < 0 || o.KeepScratch <= 0 {
+		return usagef("--leave-timeout must not be negative, and --keep-scratch must be more than 0")
 	}
 	if err := errors.Join(checkGossipPort(o.GossipPort), r.settle()); err != nil {
 		return err
 	}
 	o.TempDirs, o.TempReserve = r.TempDir, r.tempReserve
+	o.TempLimit = int64(r.TempLimit)
 	o.Threads, o.Slots = r.Threads, r.Slots
 	o.Memory = int64(r.MemoryLimit)
 	o.DuckDB = r.DuckDB

@@ -29,7 +29,7 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
-        fsGroup: 65532
+        runAsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: submit
@@ -63,6 +63,6 @@ spec:
         - name: job
           configMap: {name: sluice-events}
         - name: token
-          secret: {secretName: sluice-token, defaultMode: 0440}
+          secret: {secretName: sluice-token, defaultMode: 0444}
         - name: tls # the certificate of the CA, and no key
-          secret: {secretName: sluice-coordinator-tls, defaultMode: 0440, optional: true, items: [{key: ca.crt, path: ca.crt}]}
+          secret: {secretName: sluice-coordinator-tls, defaultMode: 0444, optional: true, items: [{key: ca.crt, path: ca.crt}]}

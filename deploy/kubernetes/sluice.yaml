@@ -30,9 +30,17 @@
 # `sluice submit -f job.yaml --token-file .cluster/token --tls-ca tls/ca.pem`.
 #
 # The image sluice:latest is only for a first try: nodes that have it do not pull it again. docs/operate/upgrades.md has the steps of an
-# upgrade. Data is in an object store; sluice-store may be missing where the nodes' own role gives access. For a shared file system
-# mount one claim (ReadWriteMany) at the same path in coordinators and executors. Pods reach each other on the ports 7400 (gRPC) and
-# 7401 (gossip, TCP and UDP). Port 7402 serves health checks, and metrics to the role read.
+# upgrade. Data is in an object store; sluice-store may be missing where the nodes' own role gives access. Pods reach each other on
+# the ports 7400 (gRPC) and 7401 (gossip, TCP and UDP). Port 7402 serves health checks, and metrics to the role read.
+#
+# For data on a shared file system, create the claim "lake" (ReadWriteMany), and mount it at /lake with this command. A pod that
+# mounts a lake must have no fsGroup: the kubelet would change the group and the mode of every file.
+#
+#   sed -e '/^ *fsGroup:/d' -e 's/^#lake//' -e 's/^#init//' -e "s|sluice:latest|$IMAGE|" \
+#     deploy/kubernetes/sluice.yaml | kubectl apply -f -
+#
+# The lines with #init let the coordinators write to new volumes, by a container that runs as root. A cluster that has run
+# without the lake does not need them. So if your namespace refuses root, add the lake later, and leave out that expression.
 
 # The names by which coordinators and executors find each other. They include coordinators that are not ready yet.
 apiVersion: v1
@@ -44,7 +52,8 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: coordinator}
-  ports: [{name: grpc, port: 7400}]
+  # A service mesh must pass the bytes on unchanged, with TLS and without.
+  ports: [{name: grpc, port: 7400, appProtocol: tcp}]
 ---
 # Gives each executor pod the name under which it serves its blocks.
 apiVersion: v1
@@ -56,7 +65,7 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: executor}
-  ports: [{name: grpc, port: 7400}]
+  ports: [{name: grpc, port: 7400, appProtocol: tcp}]
 ---
 # For clients: any coordinator that knows a leader.
 apiVersion: v1
@@ -66,7 +75,8 @@ metadata:
   labels: {app.kubernetes.io/name: sluice}
 spec:
   selector: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: coordinator}
-  ports: [{name: grpc, port: 7400}]
+  # Without TLS, a GRPCRoute needs kubernetes.io/h2c here.
+  ports: [{name: grpc, port: 7400, appProtocol: tls}]
 ---
 # Two of three coordinators must run: a drain of a node waits for that.
 apiVersion: policy/v1
@@ -100,7 +110,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
-        fsGroup: 65532
+        fsGroup: 65532 # never with a lake: see above
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -108,6 +118,21 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: coordinator}
+#init      initContainers:
+#init        - name: prepare-volumes
+#init          image: sluice:latest
+#init          imagePullPolicy: IfNotPresent
+#init          args: [prepare-volumes, --group=65532, /data]
+#init          resources:
+#init            requests: {cpu: 10m, memory: 64Mi}
+#init            limits: {memory: 128Mi}
+#init          securityContext:
+#init            runAsUser: 0
+#init            runAsNonRoot: false
+#init            allowPrivilegeEscalation: false
+#init            readOnlyRootFilesystem: true
+#init            capabilities: {drop: [ALL]}
+#init          volumeMounts: [{name: data, mountPath: /data}]
       containers:
         - name: coordinator
           image: sluice:latest
@@ -153,13 +178,15 @@ spec:
             - {name: token, mountPath: /run/secrets/sluice, readOnly: true}
             - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+#lake            - {name: lake, mountPath: /lake}
       volumes:
         - name: token
-          secret: {secretName: sluice-token, defaultMode: 0440}
+          secret: {secretName: sluice-token, defaultMode: 0444}
         - name: tls
-          secret: {secretName: sluice-coordinator-tls, defaultMode: 0440, optional: true}
+          secret: {secretName: sluice-coordinator-tls, defaultMode: 0444, optional: true}
         - name: tmp
           emptyDir: {}
+#lake        - {name: lake, persistentVolumeClaim: {claimName: lake}}
   # The journal and the id of the server. They must outlive the pod.
   volumeClaimTemplates:
     - metadata: {name: data}
@@ -201,7 +228,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
-        fsGroup: 65532
+        fsGroup: 65532 # never with a lake: see above
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: executor
@@ -255,12 +282,14 @@ spec:
             - {name: token, mountPath: /run/secrets/sluice, readOnly: true}
             - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+#lake            - {name: lake, mountPath: /lake}
       volumes:
         - name: scratch # map outputs; a restarted container uses them again
           emptyDir: {sizeLimit: 100Gi}
         - name: token
-          secret: {secretName: sluice-token, defaultMode: 0440}
+          secret: {secretName: sluice-token, defaultMode: 0444}
         - name: tls
-          secret: {secretName: sluice-executor-tls, defaultMode: 0440, optional: true}
+          secret: {secretName: sluice-executor-tls, defaultMode: 0444, optional: true}
         - name: tmp
           emptyDir: {}
+#lake        - {name: lake, persistentVolumeClaim: {claimName: lake}}

@@ -46,6 +46,8 @@ type Options struct {
 	Threads  int   // at least 1; fewer are used if Memory is small
 	Slots    int   // map tasks at a time; 0: as many as suit the job. A fused job with a shuffle uses one
 	Memory   int64 // bytes that the process may use
+	// TempLimit is the most bytes in each of TempDirs; 0: the free space of its disk.
+	TempLimit int64
 	// TempReserve remains free on the disks of TempDirs.
 	TempReserve scratch.Reserve
 	// Execution is how the job runs; empty means fused.
@@ -178,7 +180,7 @@ type embedded struct {
 const WriterScratch = "writer"
 
 func (o Options) open() (*embedded, error) {
-	space, memory, err := process.OpenScratch(o.TempDirs, 0, o.TempReserve, 0, "run", o.Memory, o.Logger)
+	space, memory, err := process.OpenScratch(o.TempDirs, o.TempLimit, o.TempReserve, 0, "run", o.Memory, o.Logger)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "%w", err)
 	}

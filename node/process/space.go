@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"path/filepath"
@@ -52,14 +53,17 @@ func OpenScratch(temp []string, limit int64, reserve scratch.Reserve, keep time.
 
 // FreeScratch returns about how many bytes the result of OpenScratch could hold, without opening it; 0 if that is not
 // known.
-func FreeScratch(temp []string, memory int64) int64 {
+func FreeScratch(temp []string, limit, memory int64) int64 {
 	if len(temp) == 0 {
 		temp = []string{DefaultTempDir()}
 	}
-	dirs := lists.Of(temp, func(path string) scratch.Dir { return scratch.Dir{Path: filepath.Clean(path)} })
+	dirs := lists.Of(temp, func(path string) scratch.Dir {
+		return scratch.Dir{Path: filepath.Clean(path), Limit: limit}
+	})
 	inMemory, _ := scratch.InMemory(dirs) // FreeIn fails for the same reason
 	for _, i := range inMemory {
-		dirs[i].Limit = memory / memoryScratchShare / int64(len(inMemory))
+		share := memory / memoryScratchShare / int64(len(inMemory))
+		dirs[i].Limit = min(cmp.Or(limit, share), share)
 	}
 	free, _ := scratch.FreeIn(dirs) // the job reports a directory that it cannot use
 	return free

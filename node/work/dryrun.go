@@ -28,6 +28,7 @@ type DryRun struct {
 	Executors []model.ExecutorStatus
 	Slots     int // 0 unless the user has chosen them
 	TempDirs  []string
+	TempLimit int64 // the most bytes in each of TempDirs; 0: the free space of its disk
 	// AnyOutput shows a job that needs an empty directory as if it had one. Exact counts the rows of each partition.
 	AnyOutput, Exact bool
 }

@@ -33,7 +33,7 @@ func (d DryRun) meanExecutor() layout.MeanExecutor {
 // scratchBytes returns the free scratch space of these processes; 0 if it is not known.
 func (d DryRun) scratchBytes() (free int64) {
 	if d.ClusterThreads == 0 {
-		return process.FreeScratch(d.TempDirs, d.Memory)
+		return process.FreeScratch(d.TempDirs, d.TempLimit, d.Memory)
 	}
 	for _, x := range d.Executors {
 		if x.State == model.ExecutorAlive && x.ScratchFree == 0 {

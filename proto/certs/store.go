@@ -86,7 +86,7 @@ func Open(fsys vfs.FS, files TLSFiles, name string, log *slog.Logger) (*Store, e
 	}
 	if files.Key != "" {
 		st, err := fsys.Stat(files.Key)
-		if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o004 != 0 {
+		if err == nil && IsExposed(fsys, files.Key, st) {
 			log.Warn("every user of this machine can read the private key", "file", files.Key,
 				"mode", st.Mode().Perm().String())
 		}

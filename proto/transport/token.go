@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-engine/sluice/proto/certs"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -153,7 +154,7 @@ func (k tokenKind) open(fsys vfs.FS, file string, log *slog.Logger) (*Tokens, er
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", k.flag, err)
 	}
-	if st.Mode().IsRegular() && st.Mode().Perm()&0o004 != 0 {
+	if certs.IsExposed(fsys, file, st) {
 		log.Warn("every user of this machine can read the token", "file", file, "mode", st.Mode().Perm().String())
 	}
 	t := &Tokens{kind: k, file: file, fs: fsys}

@@ -50,7 +50,8 @@ const (
 
 // withoutTLS enables the lines of a plain manifest that permit a cluster without TLS.
 func withoutTLS(manifest string) string {
-	return strings.ReplaceAll(manifest, "# - --insecure", "- --insecure")
+	return strings.NewReplacer("# - --insecure", "- --insecure", "appProtocol: tls", "appProtocol: kubernetes.io/h2c").
+		Replace(manifest)
 }
 
 // The chart is the plain manifest, except for the namespace and three labels of each object. With TLS the pods differ,
@@ -91,6 +92,27 @@ func TestAClusterNeedsTLSOrInsecure(t *testing.T) {
 			if slices.Contains(args, "--insecure") != want || !slices.Contains(args, "--token-file=/run/secrets/sluice/token") {
 				t.Errorf("%q: %s has the arguments %v", values, pod, args)
 			}
+		}
+	}
+}
+
+// A service mesh and a Gateway learn from appProtocol whether a port has TLS.
+func TestServicesNameTheirProtocols(t *testing.T) {
+	const page = "coordinator: {httpHosts: [a]}\n"
+	for values, want := range map[string]string{
+		withTLS:          "tls https tcp tcp",
+		"insecure: true": "kubernetes.io/h2c http tcp tcp",
+		"extraEnv: [{name: SLUICE_TLS_CERT, value: /c}]": "tls https tcp tcp",
+	} {
+		all := render(t, page+values)
+		var got []string
+		for _, service := range []string{"sluice", "sluice-coordinator", "sluice-executor"} {
+			for _, port := range list(all, "Service/"+service+".spec.ports") {
+				got = append(got, text(port, "appProtocol"))
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q: the protocols are %v, want %s", values, got, want)
 		}
 	}
 }
@@ -189,6 +211,7 @@ var effects = []effect{
 	{"extraVolumes", `[{"name":"l","emptyDir":{}}]`, "", everyPod + ".spec.volumes", `"name":"l"}]`},
 	{"extraVolumeMounts", `[{"name":"l","mountPath":"/l"}]`, "", everyPod + container + ".volumeMounts",
 		`"/l","name":"l"`},
+	{"prepareVolumes", "false", withLake, coordinatorPod + ".spec.initContainers", "null"},
 	{"podAnnotations", `{"a":"b"}`, "", everyPod + ".metadata.annotations", `{"a":"b"}`},
 	{"podLabels", `{"a":"b"}`, "", everyPod + ".metadata.labels", `"a":"b"`},
 	{"priorityClassName", `"batch"`, "", everyPod + ".spec.priorityClassName", "batch"},
@@ -218,6 +241,7 @@ var effects = []effect{
 	{"job.resources.requests", `{"cpu":7}`, asJob, jobPod + container + ".resources.requests.cpu", "7"},
 	{"job.resources.limits", `{"cpu":7}`, asJob, jobPod + container + ".resources.limits.cpu", "7"},
 	{"job.scratch.size", `"7Gi"`, asJob, jobPod + ".spec.volumes.0.emptyDir.sizeLimit", "7Gi"},
+	{"job.scratch.size", `"5Gi"`, asJob, jobPod + container + ".env", `"SLUICE_TEMP_LIMIT","value":"4608MiB"`},
 	{"job.scratch.request", `"7Gi"`, asJob, jobPod + diskRequest, "7Gi"},
 	{"job.scratch.volumeClaim", "true", asJob, jobPod + scratchClaim, `"storage":"100Gi"`},
 	{"job.scratch.storageClass", `"ssd"`, "mode: job\njob: {args: [gc], scratch: {volumeClaim: true}}\n",
@@ -225,10 +249,10 @@ var effects = []effect{
 
 	{"allow", `["s3://b/a b","/l"]`, "", coordinatorPod + container + ".args", `"--allow=s3://b/a b","--allow=/l"`},
 	{"auth.existingSecret", `"t"`, "", clusterPod + ".spec.volumes", `"secretName":"t"`},
-	{"auth.gossipSecret", `"g"`, "", clusterPod + ".spec.volumes", `"gossip","secret":{"defaultMode":288,"secretName":"g"}`},
+	{"auth.gossipSecret", `"g"`, "", clusterPod + ".spec.volumes", `"gossip","secret":{"defaultMode":292,"secretName":"g"}`},
 	{"auth.gossipSecret", `"g"`, "", clusterPod + container + ".args", "--gossip-key-file=/run/secrets/gossip/key"},
 	{"auth.gossipSecret", `"g"`, "", clusterPod + container + ".volumeMounts", `"/run/secrets/gossip","name":"gossip"`},
-	{"tls.existingSecret", `"c"`, "", clusterPod + ".spec.volumes", `"tls","secret":{"defaultMode":288,"secretName":"c"}`},
+	{"tls.existingSecret", `"c"`, "", clusterPod + ".spec.volumes", `"tls","secret":{"defaultMode":292,"secretName":"c"}`},
 	{"tls.existingSecret", `"c"`, "", clusterPod + container + ".env", `"SLUICE_TLS_KEY","value":"/run/secrets/tls/tls.key"`},
 	{"tls.existingSecret", `"c"`, monitored, monitor + ".spec.podMetricsEndpoints.1.tlsConfig",
 		`{"ca":{"secret":{"key":"ca.crt","name":"c"}},"serverName":"executor.sluice"}`},
@@ -247,7 +271,7 @@ var effects = []effect{
 	{"coordinator.replicas", "5", "", coordinatorPod + container + ".args", "--servers=5"},
 	{"coordinator.executorTimeout", `"1h"`, "", coordinatorPod + container + ".args", "--executor-timeout=1h"},
 	{"coordinator.httpHosts", `["s.example"]`, "", coordinatorPod + container + ".args", "--http-host=s.example"},
-	{"coordinator.httpHosts", `["s.example"]`, "", "Service/sluice.spec.ports", `{"name":"http","port":7402}`},
+	{"coordinator.httpHosts", `["s.example"]`, "", "Service/sluice.spec.ports", `"name":"http","port":7402}`},
 	{"coordinator.extraArgs", `["--allow=/l"]`, "", coordinatorPod + container + ".args", `"--allow=/l"]`},
 	{"coordinator.resources.requests", `{"cpu":7}`, "", coordinatorPod + container + ".resources.requests.cpu", "7"},
 	{"coordinator.resources.limits", `{"cpu":7}`, "", coordinatorPod + container + ".resources.limits.cpu", "7"},

@@ -50,8 +50,8 @@ func theImages(t *testing.T) images {
 		mustRun(t, "FROM sluice:latest\nLABEL test=next\n", "docker", "build", "-t", i.sluice(i.next), "-")
 		mustRun(t, "", "docker", "tag", "sluice-s3:latest", i.s3)
 		context := t.TempDir()
-		mustRun(t, "", "env", "CGO_ENABLED=0", "go", "build", "-o", context, "./testdata/receiver")
-		mustRun(t, "FROM scratch\nCOPY receiver /\nUSER 65532\nENTRYPOINT [\"/receiver\"]\n", "docker", "build", "-t",
+		mustRun(t, "", "env", "CGO_ENABLED=0", "go", "build", "-o", context, "./testdata/receiver", "./testdata/volumes")
+		mustRun(t, "FROM scratch\nCOPY receiver volumes /\nUSER 65532\nENTRYPOINT [\"/receiver\"]\n", "docker", "build", "-t",
 			i.receiver, "-f", "-", context)
 		for _, image := range []string{i.sluice(i.last), i.sluice(i.current), i.sluice(i.next),
 			i.s3, i.receiver} {

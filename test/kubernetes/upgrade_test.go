@@ -32,7 +32,8 @@ func TestReleasedDefaultsRenderTheSameObjects(t *testing.T) {
 	mixed := filepath.Join(t.TempDir(), "sluice")
 	mustRun(t, "", "cp", "-R", chart, mixed)
 	mustRun(t, "", "cp", filepath.Join(releasedChart(t), "values.yaml"), mixed)
-	for _, values := range []string{"", onClaims, "executor: {disruptionBudget: {maxUnavailable: 2}}", asJob, exposed} {
+	for _, values := range []string{"", onClaims, "executor: {disruptionBudget: {maxUnavailable: 2}}", asJob, exposed,
+		withLake} {
 		manifest := mustRun(t, values, programs.Find(t, "helm"), append([]string{"template", "sluice", mixed, "-n", "data",
 			"--kube-version", "1.34.0", "-f", "-"}, orInsecure(values)...)...)
 		for _, d := range differences("", objects(t, manifest), render(t, values)) {

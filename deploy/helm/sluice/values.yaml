@@ -47,8 +47,14 @@ extraEnv: []
 # Such as [{secretRef: {name: sluice-catalog}}], with PYICEBERG_CATALOG__PROD__URI and the other keys of an Iceberg catalog.
 extraEnvFrom: []
 # For data on a shared file system. All pods mount it at the same path.
+# They then have no fsGroup, by which the kubelet would change the group and the mode of every file. A Secret that you add
+# here needs a mode that lets others read, as the default does.
 extraVolumes: []
 extraVolumeMounts: []
+# Whether pods with a shared file system get an init container that lets them write to new claims for the journal, scratch
+# and the history. It runs as root without capabilities, and mounts only these claims. Default: true, unless the namespace
+# enforces the security standard "restricted"; coordinators that already run without it do not get it.
+prepareVolumes: null
 podAnnotations: {}
 podLabels: {}
 priorityClassName: ""
@@ -61,6 +67,7 @@ podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
   runAsGroup: 65532
+  # With a shared file system in extraVolumes, it becomes one of supplementalGroups.
   fsGroup: 65532
   seccompProfile: {type: RuntimeDefault}
 securityContext:
@@ -99,7 +106,7 @@ job:
   resources:
     requests: {cpu: "2", memory: 4Gi}
     limits: {memory: 4Gi}
-  # As executor.scratch.
+  # As executor.scratch: a job that needs more reads its input in passes.
   # A claim stays until Kubernetes deletes the pod's Job.
   scratch:
     size: 100Gi
@@ -143,6 +150,7 @@ service:
   annotations: {}
 
 # An Ingress for clients outside of Kubernetes. Its controller ends TLS, and must forward gRPC.
+# With the Gateway API, leave it off, and add a TLSRoute or GRPCRoute (docs/operate/kubernetes.md).
 ingress:
   enabled: false
   # The name that clients give to --coordinator.
@@ -198,7 +206,7 @@ executor:
   # An upgrade can change these values, even during jobs.
   scratch:
     # In Gi. An executor uses nine tenths of it, because Kubernetes evicts a pod that exceeds it.
-    # A job is fastest if all executors together have 1.25 times its input. With less, it reads the input in up to 16
+    # A job is fastest if all executors together have 1.25 times its input. With less, it reads the input in
     # passes: a quarter of that space takes five. Queries need room for all of their shuffle data.
     size: 100Gi
     # How much of its node's disk a pod requests as ephemeral-storage. Default: 10Gi, or size if that is less.

@@ -41,6 +41,18 @@ labels:
 {{- eq (last .) "executor" | ternary $tls.executor.existingSecret "" | default $tls.existingSecret -}}
 {{- end }}
 
+{{/* Is not empty if the coordinators get a certificate: by the chart, by the user's own values, or as in the plain manifests. */}}
+{{- define "sluice.usesTLS" -}}
+{{- $shared := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-tls" (include "sluice.name" .)) -}}
+{{- $own := list .Values.extraEnv .Values.coordinator.extraArgs $shared.data -}}
+{{- if or .Values.tls.existingSecret (include "sluice.namesCertificate" $own) }}true{{ end -}}
+{{- end }}
+
+{{/* Is not empty if a list of arguments and variables names a certificate. */}}
+{{- define "sluice.namesCertificate" -}}
+{{- if regexMatch `"SLUICE_TLS_CERT"|"--tls-cert[="]` (toJson .) }}true{{ end -}}
+{{- end }}
+
 {{/* Is not empty if an autoscaler can stop the last pod. */}}
 {{- define "sluice.scalesToZero" -}}
 {{- if semverCompare ">=1.37.0-0" .Capabilities.KubeVersion.Version }}true{{ end }}

@@ -20,9 +20,10 @@ automountServiceAccountToken: false
 {{- with include "sluice.account" $ }}
 serviceAccountName: {{ quote . }}
 {{- end }}
-{{- with $.Values.podSecurityContext }}
+{{- with include "sluice.podSecurityContext" $ | fromYaml }}
 securityContext: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- include "sluice.initContainers" . }}
 {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
 {{- with get $own $key | default (get $.Values $key) }}
 {{ $key }}: {{- toYaml . | nindent 2 }}
@@ -30,13 +31,18 @@ securityContext: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{/* The image of a container. The argument is $. */}}
+{{- define "sluice.image" -}}
+{{- $image := .Values.image -}}
+image: "{{ $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag }}{{ end }}"
+imagePullPolicy: {{ $image.pullPolicy }}
+{{- end }}
+
 {{/* The fields of a container that all components have. */}}
 {{- define "sluice.container" -}}
 {{- $ := first . -}}
-{{- $image := $.Values.image -}}
 name: {{ last . }}
-image: "{{ $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag }}{{ end }}"
-imagePullPolicy: {{ $image.pullPolicy }}
+{{ include "sluice.image" $ }}
 envFrom:
   {{- with $.Values.store.existingSecret }}
   - secretRef: {name: {{ quote . }}}
@@ -165,21 +171,21 @@ livenessProbe:
 {{- end }}
 {{- end }}
 
-{{/* The volumes of these mounts. 288 is the mode 0440. */}}
+{{/* The volumes of these mounts. 292 is the mode 0444: without fsGroup, the files belong to root and its group. */}}
 {{- define "sluice.volumes" -}}
 {{- $ := first . -}}
 {{- if eq $.Values.mode "cluster" }}
 - name: token
-  secret: {secretName: {{ quote $.Values.auth.existingSecret }}, defaultMode: 288}
+  secret: {secretName: {{ quote $.Values.auth.existingSecret }}, defaultMode: 292}
 - name: tls
   {{- with include "sluice.tlsSecret" . }}
-  secret: {secretName: {{ quote . }}, defaultMode: 288}
+  secret: {secretName: {{ quote . }}, defaultMode: 292}
   {{- else }}
-  secret: {secretName: {{ include "sluice.name" $ }}-{{ last . }}-tls, defaultMode: 288, optional: true}
+  secret: {secretName: {{ include "sluice.name" $ }}-{{ last . }}-tls, defaultMode: 292, optional: true}
   {{- end }}
 {{- with $.Values.auth.gossipSecret }}
 - name: gossip
-  secret: {secretName: {{ quote . }}, defaultMode: 288}
+  secret: {secretName: {{ quote . }}, defaultMode: 292}
 {{- end }}
 {{- end }}
 - name: tmp
@@ -191,6 +197,12 @@ livenessProbe:
 {{- with $.Values.extraVolumes }}
 {{ toYaml . }}
 {{- end }}
+{{- end }}
+
+{{/* The value of --temp-limit: nine tenths of the scratch volume, because Kubernetes evicts a pod that exceeds it. */}}
+{{- define "sluice.tempLimit" -}}
+{{- $tenths := trimSuffix "Gi" (get (first .).Values (last .)).scratch.size | int | mul 9 -}}
+{{- if mod $tenths 10 }}{{ div (mul $tenths 1024) 10 }}MiB{{ else }}{{ div $tenths 10 }}GiB{{ end -}}
 {{- end }}
 
 {{/*

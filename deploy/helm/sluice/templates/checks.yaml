@@ -75,11 +75,8 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-coordinator" $name) }}
 {{- $running := first .spec.template.spec.containers }}
 {{- /* An upgrade with values forgets those of earlier commands, and would expose tokens and data without a message. */}}
-{{- $certificate := `"SLUICE_TLS_CERT"|"--tls-cert[="]` }}
-{{- $hasTLS := regexMatch $certificate (toJson (list $running.env $running.args)) }}
-{{- $shared := lookup "v1" "ConfigMap" $.Release.Namespace (printf "%s-tls" $name) }}
-{{- $keepsTLS := or $v.tls.existingSecret (regexMatch $certificate (toJson (list $v.extraEnv $v.coordinator.extraArgs $shared.data))) }}
-{{- if and $hasTLS (not $keepsTLS) (not $v.tls.allowRemoval) }}
+{{- $hasTLS := include "sluice.namesCertificate" (list $running.env $running.args) }}
+{{- if and $hasTLS (not (include "sluice.usesTLS" $)) (not $v.tls.allowRemoval) }}
 {{- fail "the cluster runs with TLS, and these values would switch it off: add tls.existingSecret and tls.executor.existingSecret to the file of values (`helm get values RELEASE` prints those in use), or set insecure=true, and tls.allowRemoval=true for this upgrade" }}
 {{- end }}
 {{- /* Fewer coordinators would lose the majority, and the running ones would refuse more. */}}

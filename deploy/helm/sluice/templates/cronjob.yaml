@@ -47,6 +47,7 @@ spec:
                 {{- include "sluice.job.args" . | trim | nindent 16 }}
               env:
                 - {name: SLUICE_TEMP_DIR, value: /scratch}
+                - {name: SLUICE_TEMP_LIMIT, value: {{ include "sluice.tempLimit" $pod }}}
                 {{- with include "sluice.job.key" . }}
                 # All pods of a run have the same key, so that an append is not repeated after its commit.
                 - name: {{ eq . "flag" | ternary "SLUICE_JOB_UID" "SLUICE_DEFAULT_KEY" }}

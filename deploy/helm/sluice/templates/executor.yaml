@@ -2,7 +2,6 @@
 {{- $name := include "sluice.name" . }}
 {{- $pod := list . "executor" }}
 {{- $v := .Values.executor }}
-{{- $tenths := trimSuffix "Gi" $v.scratch.size | int | mul 9 }}
 {{- /* The defaults are repeated, because `helm upgrade --reuse-values` takes those of the installed chart. */}}
 {{- $budget := $v.disruptionBudget | default dict }}
 {{- if dig "enabled" true $budget }}
@@ -48,7 +47,7 @@ spec:
             - --http=0.0.0.0:7402
             - --advertise=$(POD_NAME).{{ $name }}-executor
             - --temp-dir=/scratch
-            - --temp-limit={{ if mod $tenths 10 }}{{ div (mul $tenths 1024) 10 }}MiB{{ else }}{{ div $tenths 10 }}GiB{{ end }}
+            - --temp-limit={{ include "sluice.tempLimit" $pod }}
             - --leave-timeout={{ int $v.leaveTimeoutSeconds }}s
             {{- include "sluice.args" $pod | trim | nindent 12 }}
           env:

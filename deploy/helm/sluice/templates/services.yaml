@@ -10,7 +10,8 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "sluice.selector" (list $ $component) | nindent 4 }}
-  ports: [{name: grpc, port: 7400}]
+  # A service mesh must pass the bytes on unchanged, with TLS and without.
+  ports: [{name: grpc, port: 7400, appProtocol: tcp}]
 ---
 {{- end }}
 # For clients: any coordinator that knows a leader.
@@ -28,8 +29,10 @@ spec:
   {{- end }}
   selector: {{- include "sluice.selector" (list . "coordinator") | nindent 4 }}
   ports:
-    - {name: grpc, port: 7400}
+    {{- /* Without appProtocol, Istio concludes from the names that the ports have no TLS. */}}
+    {{- $tls := include "sluice.usesTLS" . | empty | not }}
+    - {name: grpc, port: 7400, appProtocol: {{ ternary "tls" "kubernetes.io/h2c" $tls }}}
     {{- if .Values.coordinator.httpHosts }}
-    - {name: http, port: 7402}
+    - {name: http, port: 7402, appProtocol: {{ ternary "https" "http" $tls }}}
     {{- end }}
 {{- end }}
