@@ -147,6 +147,7 @@ class JobOptions(TLSOptions, total=False):
     replicas: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -241,6 +242,7 @@ class LayoutOptions(TLSOptions, total=False):
     replicas: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -317,6 +319,7 @@ class ConvertOptions(StoreOptions, total=False):
     max_scratch: Size
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -423,6 +426,7 @@ class QueryKeys(TLSOptions, total=False):
     replicas: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -476,6 +480,7 @@ class CompactOptions(TLSOptions, total=False):
     replicas: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -523,6 +528,7 @@ class DeleteOptions(TLSOptions, total=False):
     replicas: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
@@ -556,6 +562,7 @@ class KeepOptions(TLSOptions, total=False):
     max_threads: int
     memory_limit: Size
     temp_dir: Path | Iterable[Path]
+    temp_limit: Size
     temp_reserve: str
     threads: int
     slots: int
