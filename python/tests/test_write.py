@@ -200,6 +200,17 @@ def test_the_progress_ends_at_the_number_of_rows(out: Path) -> None:
     sluice.write_dataset(iter([frame]), out, mode="overwrite", progress=states.append)
     assert {s["rows_goal"] for state in states for s in state["stages"]} <= {0, 300_000}
     assert states[-1]["stages"][0]["rows_goal"] == 300_000
+    assert states[-1]["progress"] == {"fraction": 1}
+
+
+def test_a_writer_shows_no_percentage_of_rows_that_it_cannot_know(out: Path) -> None:
+    states: list[Any] = []
+    deadline = time.monotonic() + 60
+    with sluice.Writer(out, partition_by="day", progress=states.append) as w:
+        while not any(stage["rows"] for state in states for stage in state["stages"]):
+            assert time.monotonic() < deadline, "no state has rows"
+            w.write(pa.table({"id": np.arange(100_000), "day": np.arange(100_000) % 3}))
+        assert [state["progress"] for state in states if state["stages"]][-1] == {"fraction": 0}
 
 
 def test_frames_of_dask(out: Path) -> None:

@@ -47,6 +47,7 @@ class Process:
         env = environment(storage, args)
         self.expected_rows: int | None = None
         self._rows = rows
+        self._sending = rows
         self._codes = codes
         self._display: Display = display(progress)
         self.notes: list[Note] = []  # of a call whose output is rows, and not a receipt
@@ -118,15 +119,20 @@ class Process:
                 self._display_error = e
 
     def _state(self, state: Any) -> Any:
-        """Corrects the goal of the stage that reads the rows: the binary estimates it from the first ones."""
+        """Corrects the figures that depend on the number of rows: the binary estimates it from the first ones."""
         if self._rows and state["stages"]:
-            state["stages"][0]["rows_goal"] = self.expected_rows or 0
+            first = state["stages"][0]
+            first["rows_goal"] = self.expected_rows or 0
+            if self._sending:
+                read = first["rows"] / self.expected_rows if self.expected_rows else 0
+                state["progress"] = {"fraction": 0.99 * min(read, 1)}  # the last percent is the publication
         return state
 
     def confirm(self, rows: int) -> None:
         """Confirms that all rows were written."""
         assert self._confirm is not None
         self.expected_rows = rows
+        self._sending = False
         try:
             self.stdin.write(END_MARK)
             os.write(self._confirm, f"rows {rows}\n".encode())
