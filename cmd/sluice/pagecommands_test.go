@@ -226,6 +226,22 @@ func TestTheCommandsOfThePageReachTheCluster(t *testing.T) {
 	}
 }
 
+func TestRunItAgainKeepsTheExecution(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, "repartition", writeFile(t, "a.csv", "id\n1\n2\n"), "--by", "id", "-n", "2", "--out", "out", "--mode",
+		"overwrite", "--execution", "staged", "--history", "history")
+	r := onlyRecord(t, "history")
+	offers := offersOf(t, pageOf(t, r), r.Job)
+	for _, o := range offers {
+		if got := o.run(t); got.code != 0 || !strings.Contains(got.stdout, "1 map") {
+			t.Errorf("%s gives %s%s, want a map task", o.text, got.stdout, got.stderr)
+		}
+	}
+	if len(offers) != 3 {
+		t.Errorf("want the job, its command and its file: %q", offers)
+	}
+}
+
 func TestAHistoryHasOnlyTheProgramOfACommand(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, "repartition", "--input-command", `PASS=hush printf 'id\n1\n%.0s' hush`, "--input-format", "csv", "-n", "1",

@@ -200,6 +200,9 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 		a.reportHere(j.historyOptions, j.JobSpec)); err != nil {
 		return st, nil, err
 	}
+	if j.Execution == string(model.ExecutionStaged) { // the others are the default
+		a.history.Execution = model.ExecutionStaged
+	}
 	arrives, err := from.applies(&j)
 	if err != nil {
 		return st, nil, err
