@@ -12,8 +12,8 @@ import (
 // errForeign is the cause of a ForeignNotFound.
 var errForeign = errors.New("a proxy or another server has answered, and not the store")
 
-// ForeignNotFound returns the error of a Backend for the status 404 in an answer that has neither the error body nor the
-// headers of its store. It is an outage, and says nothing about the object.
+// ForeignNotFound returns the error of a Backend for the status 404 in an answer that has neither the error body nor
+// the headers of its store. It is an outage, and says nothing about the object.
 func ForeignNotFound() *Error {
 	return &Error{Kind: Unavailable, Status: http.StatusNotFound, Err: errForeign,
 		Advice: "check the store's endpoint, and the proxy in front of it"}

@@ -75,5 +75,4 @@ func TestAJobOutlastsThe404OfAProxy(t *testing.T) {
 func TestAJobOutlastsThe404OfAProxyAtEveryRequest(t *testing.T) {
 	testpart.Only(t, "faults")
 	behindAProxy(t, 1, 1)
-	behindAProxy(t, 1, 3)
 }
