@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 
 	"github.com/andybalholm/brotli"
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/s2"
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/sluice-engine/sluice/columns/page/snappy"
@@ -86,71 +84,6 @@ func (c Codec) Compress(dst, src []byte, level int) ([]byte, error) {
 		return lz4Compress(dst, src)
 	}
 	return nil, fmt.Errorf("compressing with unknown codec %d", uint8(c))
-}
-
-// MaxHead limits the head in CompressSnappy: it is one literal whose length takes one byte.
-const MaxHead = 256
-
-// CompressSnappy appends one Snappy block that contains head and src to dst. head is not compressed; it lets a caller
-// put the levels of a page before its values without copying both into one buffer. numbers states that src has 8-byte
-// numbers. Timestamps, for example, share only their upper five bytes, while the fastest search is for matches of six:
-// its output would be a fifth larger.
-func CompressSnappy(dst, head, src []byte, numbers bool) []byte {
-	var buf [binary.MaxVarintLen64 + 2 + MaxHead]byte
-	start := appendSnappyStart(buf[:0], head, len(src))
-	if numbers {
-		dst = append(grow(dst, len(start)+s2.MaxEncodedLen(len(src))), start...)
-		if all, ok := appendAscending(dst, src); ok {
-			return all
-		}
-		return appendSearched(dst, src)
-	}
-	// The encoder writes the length of src first. That length is placed so that it ends where start ends, and start then
-	// overwrites it.
-	at := len(dst) + len(start) - len(binary.AppendUvarint(nil, uint64(len(src))))
-	dst = grow(dst, len(start)+s2.MaxEncodedLen(len(src)))
-	at += len(s2.EncodeSnappy(dst[at:cap(dst)], src))
-	copy(dst[len(dst):cap(dst)], start)
-	return dst[:at]
-}
-
-// searchedBytes is the size of the parts in which appendSearched searches. In larger ones it takes twice as long, and
-// prefers distant matches, which need more bytes.
-const searchedBytes = 64 << 10
-
-// appendSearched appends the Snappy elements for src, with a search that also finds matches of four bytes.
-func appendSearched(dst, src []byte) []byte {
-	for part := range slices.Chunk(src, searchedBytes) {
-		dst = grow(dst, s2.MaxEncodedLen(len(part)))
-		block := s2.EncodeSnappyBetter(dst[len(dst):cap(dst)], part)
-		_, lengthBytes := binary.Uvarint(block)
-		dst = append(dst, block[lengthBytes:]...)
-	}
-	return dst
-}
-
-// CompressDecimals is CompressSnappy for big-endian numbers of eight bytes; see snappy.AppendDecimals.
-func CompressDecimals(dst, head, src []byte) []byte {
-	dst = appendSnappyStart(dst, head, len(src))
-	// Numbers that need more than seven bytes share fewer than four, and only a search finds matches across their ends.
-	if all := snappy.AppendDecimals(dst, src); len(src)%8 == 0 && len(all)-len(dst) <= len(src)/8*7 {
-		return all
-	}
-	return appendSearched(dst, src)
-}
-
-// CompressPrefixed is CompressSnappy for short byte arrays in PLAIN form that begin alike; see snappy.AppendPrefixed.
-func CompressPrefixed(dst, head, src []byte, tail int) []byte {
-	return snappy.AppendPrefixed(appendSnappyStart(dst, head, len(src)), src, tail)
-}
-
-// appendSnappyStart appends the length of a block that has head and further bytes, and head as a literal.
-func appendSnappyStart(dst, head []byte, further int) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(head)+further))
-	if len(head) == 0 {
-		return dst
-	}
-	return append(append(dst, 60<<2, byte(len(head)-1)), head...)
 }
 
 // Decompress appends the uncompressed form of src, which must be exactly size bytes, to dst. It refuses a size above

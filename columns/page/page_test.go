@@ -170,7 +170,7 @@ func TestCodecsComeBack(t *testing.T) {
 			clear(src)
 		}
 		b, err := c.Compress([]byte("before"), src, rapid.IntRange(0, MaxLevel).Draw(t, "level"))
-		if head := min(rapid.IntRange(0, MaxHead).Draw(t, "head"), len(src)); c == Snappy {
+		if head := min(rapid.IntRange(0, 1000).Draw(t, "head"), len(src)); c == Snappy {
 			b = CompressSnappy([]byte("before"), src[:head], src[head:], rapid.Bool().Draw(t, "numbers"))
 			if rapid.Bool().Draw(t, "decimals") {
 				b = CompressDecimals([]byte("before"), src[:head], src[head:])

@@ -155,13 +155,13 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 	if codec != page.None {
 		first = nil
 	}
-	takesParts := codec == page.None || (codec == page.Snappy && len(b.levels) <= page.MaxHead) ||
+	takesParts := codec == page.None || codec == page.Snappy ||
 		(codec == page.Zstd && page.ZstdTakesHead(len(b.levels), len(b.values), e.o.Level))
 	if len(b.levels) > 0 && !takesParts {
 		stored = append(b.levels, b.values...)
 		s.body = stored[:0]
 		b.levels, b.values = nil, stored
-		b.tail, b.rising = 0, false // the body no longer begins with a value
+		b.neighbours = false // the body no longer begins with a value
 	}
 	switch codec {
 	case page.None:

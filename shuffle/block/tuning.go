@@ -35,6 +35,10 @@ const (
 	minDocumentValue = 1 << 10
 	// maxDocumentRatio excludes long values that are compressed already, such as photos.
 	maxDocumentRatio = 0.87
+	// maxNeighboursShare is the size of a sample, relative to that of a search, up to which numbers only copy from their
+	// neighbours. Above maxNeighboursRatio they have few matches, and the search is as fast.
+	maxNeighboursShare = 1.01
+	maxNeighboursRatio = 0.7
 	// maxIDValue is the largest mean size of texts for which prefixes are tried. Longer ones would copy none.
 	maxIDValue = 32
 	// maxPrefixedShare is the size of a sample, relative to that of a search, up to which texts only copy prefixes.
@@ -52,10 +56,10 @@ type tuning struct {
 
 // method is how PLAIN values are compressed. The zero value suits all.
 type method struct {
-	thorough bool    // for zstd
-	rising   bool    // for zstd: pages that ascend need no search
-	tail     uint8   // for page.CompressPrefixed; 0 for a search
-	ratio    float32 // of the sample without a search
+	thorough   bool    // for zstd
+	neighbours bool    // for zstd: numbers need no search, see lz.Neighbours
+	tail       uint8   // for page.CompressPrefixed; 0 for a search
+	ratio      float32 // of the sample without a search
 }
 
 // SetPageBytes changes the size of pages; see Options.PageBytes. It also applies to open pages. Pages that gain by it
@@ -152,18 +156,24 @@ func (e *Encoder) tuneZstd(sample []byte, mean int) {
 		t.large = whole <= maxWholeShare*(size(sample[:half], search)+size(sample[half:], search))
 		t.thorough = mean >= minThoroughValue && size(sample, lz.Thorough) <= maxThoroughShare*whole
 	}
-	t.rising = false
-	if e.width == 8 && e.o.Level <= 1 && page.Ascends(sample) {
-		rising := size(sample, lz.Rising)
-		t.rising, t.ratio = rising <= whole, float32(rising)/float32(len(sample))
+	t.neighbours = false
+	if e.width == 8 && e.o.Level <= 1 {
+		most := maxNeighboursShare * whole
+		if t.large { // a search would gain more in a large page
+			most = maxThoroughShare * whole
+		}
+		copied := size(sample, lz.Neighbours)
+		t.ratio = float32(copied) / float32(len(sample))
+		t.neighbours = copied <= most && t.ratio <= maxNeighboursRatio
+		t.large = t.large && !t.neighbours
 	}
 	e.sizePages()
 }
 
 // compressZstd appends the frame of a page.
 func (e *Encoder) compressZstd(dst []byte, p *Page, b body) []byte {
-	if b.rising && len(b.values) >= minTuningBytes && page.Ascends(b.values) {
-		all := page.CompressZstd(dst, b.levels, b.values, page.ZstdOptions{Search: lz.Rising})
+	if b.neighbours && len(b.values) >= minTuningBytes {
+		all := page.CompressZstd(dst, b.levels, b.values, page.ZstdOptions{Search: lz.Neighbours})
 		if b.isLikeSample(len(all) - len(dst)) {
 			return all
 		}

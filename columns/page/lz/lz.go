@@ -31,9 +31,9 @@ const (
 	Short
 	// Thorough looks for eight bytes first, and then for five. Prose and source code get 5 to 9 % smaller.
 	Thorough
-	// Rising searches nothing: each number of eight bytes copies its upper bytes from the one before it. That is nearly
-	// all that ascending ids and times have in common.
-	Rising
+	// Neighbours searches nothing: each number of eight bytes copies its upper bytes from the one before it. That is
+	// nearly all that ids and times have in common. Other matches would cost as many bits as they save.
+	Neighbours
 )
 
 // Finder has the memory of a search. The zero value is ready. One goroutine at a time uses it.
@@ -94,8 +94,8 @@ func (f *Finder) blocks(src []byte, s Search, assembly bool) iter.Seq2[[]byte, [
 
 // find returns the matches of src[from:].
 func (f *Finder) find(src []byte, from int, s Search, shift int, assembly bool) []Match {
-	if s == Rising {
-		return f.findRising(src, from)
+	if s == Neighbours {
+		return f.findNeighbours(src, from)
 	}
 	n, end := 0, from-before
 	first, last := max(end, 1), len(src)-before-after

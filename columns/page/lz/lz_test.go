@@ -17,7 +17,7 @@ import (
 // check checks all searches, and returns the least number of bytes that one of them has in matches.
 func check(t *testing.T, f *lz.Finder, src []byte) (matched int) {
 	t.Helper()
-	checkSearch(t, f, src, lz.Rising)
+	checkSearch(t, f, src, lz.Neighbours)
 	return min(checkSearch(t, f, src, lz.Quick), checkSearch(t, f, src, lz.Short), checkSearch(t, f, src, lz.Thorough))
 }
 

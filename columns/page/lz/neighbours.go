@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// findRising returns the matches of src[from:] for Rising. from is a multiple of eight.
-func (f *Finder) findRising(src []byte, from int) []Match {
+// findNeighbours returns the matches of src[from:] for Neighbours. from is a multiple of eight.
+func (f *Finder) findNeighbours(src []byte, from int) []Match {
 	const size = 8
 	n, end := 0, from
 	for at := max(from, size); at+size <= len(src); at += size {
