@@ -221,7 +221,7 @@ type Writing struct {
 	// does not include these rows.
 	Verbatim bool `json:"verbatim,omitempty"`
 	// CopiedBytes extends Verbatim, for row groups of at most this size, to jobs with one partition, to another codec,
-	// and to some of the columns. It is 0 if a job replaces its input.
+	// and to some of the columns. In a compaction it also applies to smaller row groups.
 	CopiedBytes int64 `json:"copied_bytes,omitempty"`
 	// NewOutput is set if the job adds files to an output that has no data files yet.
 	NewOutput bool `json:"new_output,omitempty"`

@@ -25,7 +25,9 @@ func TestOnlyJobsThatNeedTheContentHashReportIt(t *testing.T) {
 		"repartition mart --out other --verify content":                         4,
 		"repartition mart --out other --verify content --where id<0":            0,
 		"repartition mart --out other --verify content -n 2 --execution staged": 4,
-		"repartition mart --out mart --mode overwrite":                          4,
+		"repartition mart --out mart --mode overwrite":                          none,
+		"compact mart --unique-by plan":                                         none,
+		"repartition mart --out mart --mode overwrite --verify content":         4,
 		"delete mart --where id=1":                                              3,
 	} {
 		t.Run(line, func(t *testing.T) {
@@ -47,16 +49,20 @@ func TestOnlyJobsThatNeedTheContentHashReportIt(t *testing.T) {
 	}
 }
 
-func TestACompactionReportsTheHashOfItsRows(t *testing.T) {
+func TestACompactionReportsTheHashOfItsRowsOnRequest(t *testing.T) {
 	for _, table := range [][]string{nil, {"--format", "delta"}} {
 		t.Chdir(t.TempDir())
 		writeFile(t, "rows.csv", "id,plan\n1,free\n2,free\n3,pro\n4,pro\n")
 		must(t, append([]string{"repartition", "rows.csv", "--out", "mart", "--max-rows-per-file", "1"}, table...)...)
 		_, want, _ := strings.Cut(strings.TrimSpace(must(t, "verify", "mart", "mart")), "content hash ")
-		for _, line := range []string{"compact mart", "repartition mart --out mart --mode overwrite"} {
-			if receipt := must(t, append(strings.Fields(line), "-o", "json")...); !strings.Contains(receipt, `"`+want+`"`) {
-				t.Errorf("%s %v lacks the hash %s:\n%s", line, table, want, receipt)
-			}
+		receipt := must(t, "compact", "mart", "--verify", "content", "-o", "json")
+		if !strings.Contains(receipt, `"`+want+`"`) {
+			t.Errorf("a compaction %v lacks the hash %s:\n%s", table, want, receipt)
+		}
+		must(t, "repartition", "rows.csv", "--out", "mart", "--mode", "append")
+		receipt = must(t, "compact", "mart", "-o", "json")
+		if strings.Contains(receipt, "content_hash") || !strings.Contains(receipt, `"rows_out": 8`) {
+			t.Errorf("a compaction %v of 8 rows has a hash that nothing has compared:\n%s", table, receipt)
 		}
 	}
 }

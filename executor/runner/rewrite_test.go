@@ -243,7 +243,7 @@ func TestRewriteLeavesNoTraceAndCopiesTheRest(t *testing.T) {
 	old := writeNames(t, "people.parquet", 4, 500, nil)
 	for _, hashes := range []bool{true, false} {
 		j := newRewrite(t, old)
-		j.conf.HashesLost = hashes
+		j.conf.HashesLost, j.conf.NoHash = hashes, !hashes
 		j.mask(t, isForgotten)
 		j.runAll(t)
 		content, err := os.ReadFile(j.rewritten(old))
@@ -260,8 +260,8 @@ func TestRewriteLeavesNoTraceAndCopiesTheRest(t *testing.T) {
 		}
 		if hashes {
 			j.checkEvidence(t, old)
-		} else if w := j.writes[0]; w.Hash.Rows != 960 || w.Rows != 1960 || w.LostHash.Rows != 0 {
-			t.Errorf("%d of %d rows were hashed, want only those of the changed row groups", w.Hash.Rows, w.Rows)
+		} else if w := j.writes[0]; w.Hash.Rows != 0 || w.Rows != 1960 || w.LostHash.Rows != 0 {
+			t.Errorf("%d of %d rows were hashed, want none", w.Hash.Rows, w.Rows)
 		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/tasks"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
@@ -178,7 +177,7 @@ func (p *planner) planRewrite(ctx context.Context, d dataset, files []layout.Fil
 	conf.Execution, conf.Grouped = model.ExecutionFused, true
 	conf.Partitioning = model.Partitioning{Kind: model.PartitionFile}
 	conf.HashesLost = p.job.Rule == compiled.RemoveMatches
-	conf.NoHash = !conf.HashesLost && !tasks.NeedsHash(p.job)
+	conf.NoHash = !conf.HashesLost && p.job.Verify != model.VerifyContent
 	conf.SetSpec(*p.job.Spec())
 	chunks := losers.ChunksOf(files)
 	for i := range chunks {

@@ -24,17 +24,26 @@ func (m *maker) hasLongGroups() bool {
 
 // PlanCopies completes a result of Conf for a job that writes the rows of its input files. memory is that of an
 // attempt; 0 if it is not known.
-//
-// A job with a content hash gets no further copies, because the hash lacks the rows that are copied.
 func PlanCopies(job *compiled.Job, in *footers.Input, memory int64, conf *model.JobConf) {
 	conf.Verbatim = conf.Verbatim && conf.Spec.CompressionLevel == 0
-	readsFiles := job.From == compiled.AllFiles || job.From == compiled.NewFiles
-	betweenTables := in.Table != nil && conf.ToTable != nil
-	if !conf.Verbatim || !readsFiles || !conf.NoHash || betweenTables || conf.RecordInput() || conf.RecordOutput() {
+	if !conf.Verbatim || conf.RecordInput() || conf.RecordOutput() || !mayKeepPages(job, in, conf) {
 		return
 	}
 	conf.CopiedBytes = conf.TargetFileBytes
 	if memory > 0 && conf.Execution != model.ExecutionFused { // a fused task knows its memory, and may cut at any row
 		conf.CopiedBytes = min(conf.CopiedBytes, resources.Intact.Of(memory))
+	}
+}
+
+// mayKeepPages reports whether the pages of the input serve the purpose of a job. They do not if it repairs them, or
+// gives them other types or categories.
+func mayKeepPages(job *compiled.Job, in *footers.Input, conf *model.JobConf) bool {
+	switch job.From {
+	case compiled.AllFiles, compiled.NewFiles:
+		return !conf.Rewrites && (in.Table == nil || conf.ToTable == nil)
+	case compiled.SmallFiles:
+		return in.Table == nil && !job.Unify && !conf.StatesGroupSize()
+	default:
+		return false
 	}
 }

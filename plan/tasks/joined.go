@@ -22,7 +22,10 @@ import (
 // Joined returns the columns that the tasks of a job from CSV to CSV move as bytes. conf is otherwise complete.
 func Joined(job *compiled.Job, sc *schemas.Schema, conf *model.JobConf) (joined []model.JoinedColumn, err error) {
 	in := sc.Input
-	if conf.InputFormat != model.FormatCSV || conf.Format != model.FormatCSV || !conf.NoHash || !keepsDialect(in, conf) {
+	if conf.InputFormat != model.FormatCSV || conf.Format != model.FormatCSV || !keepsDialect(in, conf) {
+		return nil, nil
+	}
+	if !conf.NoHash || conf.Rewrites { // these need the values
 		return nil, nil
 	}
 	if p := &conf.Partitioning; p.Coalesce || p.Rebalance { // the sizes of map outputs decide which rows share a file

@@ -59,7 +59,7 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 		Writing: model.Writing{
 			Codec: m.codec(), SortBy: job.SortColumns(), SortOrders: job.SortOrders(job.SortColumns()),
 			TargetFileBytes: m.targetFileBytes(), RowGroupBytes: p.RowGroupBytes(job, sc), KeyBytes: p.KeyBytes,
-			NoHash:    !NeedsHash(job) && !sc.Input.Rewrites(),
+			NoHash:    job.Verify != model.VerifyContent,
 			Verbatim:  job.Verify != model.VerifyContent && !m.hasLongGroups(),
 			NewOutput: job.AddsFiles() && !sc.Dataset.HasFiles(), ToTable: sc.ToTable(), Recomputed: sc.Recomputed,
 		},

@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import deltalake
 import numpy as np
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -142,10 +143,69 @@ def test_other_rows_are_decoded(options: list[str], source: Path, out: Path) -> 
         assert sum(pq.read_metadata(path).num_row_groups for path in out.glob("*.parquet")) == 1
 
 
-def test_a_job_that_replaces_its_input_hashes_all_rows(source: Path) -> None:
-    write(source)
-    receipt = receipt_of("repartition", source, "--out", source, "--mode=overwrite", LARGE)
-    assert receipt["content_hash"]["rows"] == FILES * ROWS
+def test_a_job_that_replaces_its_input_copies_chunks(source: Path) -> None:
+    want = write(source)
+    receipt_of("repartition", source, "--out", source, "--mode=overwrite", LARGE)
+    assert copies.group_rows(check(source, want)) == [ROWS] * FILES
+
+
+# With so many rows, a file is large enough for a compaction to copy it.
+MANY = 70_000
+
+
+def write_days(directory: Path, counts: list[int], **options: Any) -> pa.Table:
+    directory.mkdir()
+    days = [events(day, count) for day, count in enumerate(counts)]
+    for day, rows in enumerate(days):
+        pq.write_table(rows, directory / f"part-{day}.parquet", **options)
+    return pa.concat_tables(days)
+
+
+@pytest.mark.parametrize(
+    ("counts", "options", "groups"),
+    [
+        ([MANY, MANY], [], [MANY, MANY]),
+        ([MANY, MANY], ["--compression=snappy"], [MANY, MANY]),
+        ([MANY, MANY, MANY, MANY, 10, 20, MANY, 30], [], [MANY, MANY, MANY, MANY, 30, MANY, 30]),
+        ([10, MANY, 20], [], [MANY + 30]),
+        ([MANY // 4] * 4, [], [MANY]),
+        ([MANY, MANY], ["--row-group-size=16MiB"], [2 * MANY]),
+        ([MANY, MANY], ["--row-group-rows=60000"], [60_000, 60_000, 20_000]),
+        ([MANY, MANY], ["--compression=zstd", "--compression-level=2"], [2 * MANY]),
+        ([MANY, MANY], ["--verify=content"], [2 * MANY]),
+        ([MANY, MANY], ["--unify"], [2 * MANY]),
+    ],
+    ids=str,
+)
+def test_a_compaction_copies_large_row_groups(counts: list[int], options: list[str], groups: list[int], source: Path) -> None:
+    want = write_days(source, counts, compression="none" if "--compression=snappy" in options else "snappy")
+    size = sum(path.stat().st_size for path in source.iterdir())
+    receipt_of("compact", source, *options)
+    (file,) = check(source, want)
+    assert copies.group_rows([file]) == groups
+    assert pq.read_table(file)["id"].equals(want["id"])
+    if len(groups) > 1 and not options:
+        assert file.stat().st_size == pytest.approx(size, rel=0.01)
+    assert receipt_of("compact", source, *options)["files_out"] == 0
+
+
+def test_a_compaction_keeps_the_files_if_a_copied_page_is_damaged(source: Path) -> None:
+    write_days(source, [MANY, MANY], write_page_checksum=True)
+    damaged = source / "part-1.parquet"
+    content = bytearray(damaged.read_bytes())
+    content[len(content) // 2] ^= 1
+    damaged.write_bytes(content)
+    done = run("compact", source)
+    assert done.returncode != 0
+    assert damaged.name in done.stdout + done.stderr
+    assert sorted(path.name for path in source.glob("*.parquet")) == ["part-0.parquet", "part-1.parquet"]
+
+
+def test_a_compaction_of_a_table_encodes_its_row_groups(source: Path) -> None:
+    for day in range(2):
+        deltalake.write_deltalake(source, events(day, MANY), mode="append")
+    receipt_of("compact", source)
+    assert copies.group_rows(map(Path, deltalake.DeltaTable(source).file_uris())) == [2 * MANY]
 
 
 def test_a_long_row_group_stays_intact_below_the_default_size(source: Path, file: Path) -> None:

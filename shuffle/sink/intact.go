@@ -1,7 +1,7 @@
 package sink
 
-// intactShare is the part of the target size from which a row group of the input stays one. The mapper expects a
-// quarter, from a sample.
+// intactShare is the part of the target size from which a row group of the input stays one. The mapper expects at
+// least a fifth, from a sample.
 const intactShare = 6
 
 // staysIntact reports whether a piece, which may be nil, is a copied row group that is not joined with others although
@@ -12,8 +12,9 @@ func (w *Writer) staysIntact(p *Piece) bool {
 }
 
 // endsBeforeIntact reports whether the open row group ends so that such a piece is written unchanged. It can be small,
-// as the last one of an input file is, but the row groups of the file are not on average.
+// as the last one of an input file is, but the row groups of the file are not on average. That must also hold if a
+// tiny one follows, or a compaction would choose the file again.
 func (a *assembler) endsBeforeIntact(p *Piece) bool {
-	groups := int64(len(a.file.footer.groups)) + 2
+	groups := int64(len(a.file.footer.groups)) + 3
 	return a.w.staysIntact(p) && a.fileBytes()+p.Size() >= groups*(a.w.cfg.Conf.RowGroupBytes/intactShare)
 }

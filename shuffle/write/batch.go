@@ -76,7 +76,7 @@ func (m *mapper) nextBatch(q *queue, last *batch) (_ *batch, err error) {
 			return nil, err
 		}
 		g.copied = m.replacer != nil && m.replacer.copies(g)
-		if err := m.measure(g, b.maybePure || (g.copied && !m.replacer.hashes)); err != nil {
+		if err := m.measure(g, b.maybePure || (g.copied && m.Conf.NoHash)); err != nil {
 			return nil, err
 		}
 		b.size.held = g.Memory
@@ -101,8 +101,8 @@ func (m *mapper) nextBatch(q *queue, last *batch) (_ *batch, err error) {
 	if b.maybePure { // it stays compressed
 		b.size.memory = rows * (g.intact.bytes/g.Rows + 1 + orderBytes)
 	}
-	if d := m.replacer; d != nil {
-		b.maybePure = g.copied && !d.hashes
+	if m.replacer != nil { // a hash needs the values of a copied row group, too
+		b.maybePure = g.copied && m.Conf.NoHash
 	}
 	b.extent = q.take(int(rows))
 	b.sum = last.sum.plus(b.size)

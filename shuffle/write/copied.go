@@ -14,8 +14,7 @@ import (
 )
 
 // In a compaction without a sort, and in a job with one partition, the rows of a row group stay together and in their
-// order. So the stored bytes of a page can become a page of the output; see page.Copier. All values are still decoded
-// and hashed.
+// order. So the stored bytes of a page can become a page of the output; see page.Copier. All values are still decoded.
 //
 // A page can have rows of several batches, but not of several runs: between two runs all leaves must have the same
 // rows. The ends of runs depend on the memory of an attempt, and the output must not. So a row group is divided into

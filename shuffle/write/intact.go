@@ -9,11 +9,13 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // With model.JobConf.CopiedBytes a pure row group stays intact in more jobs: with one partition, with another codec,
 // and with some of its columns. Only these columns count for its size, and a trial decides which of them are encoded.
+// A compaction tries only those that change their codec: its readers have had the others all along.
 //
 // The cuts of a map output must be the same in every attempt, but the result of a trial can depend on the processor.
 // So there the footer alone decides whether a row group stays intact.
@@ -22,6 +24,11 @@ const (
 	// A row group with minIntactRows rows, three quarters of DuckDB's, is not small for a reader. It stays intact from
 	// 1/smallGroupShare of the default size on.
 	minIntactRows = 90_000
+	// A compaction copies a row group whose chunks have minCompactedChunk on average. With smaller ones, DuckDB and Polars
+	// scan a file over a quarter slower than with new row groups. It also needs 1/compactedShare of the default size, so
+	// that the next compaction does not take the file for one with tiny row groups.
+	minCompactedChunk = 128 << 10
+	compactedShare    = 5
 	// minAloneBytes is the size from which a row group that is a whole partition saves enough time to be copied.
 	minAloneBytes = 1 << 20
 	// minTriedBytes is the size from which a column chunk is worth a trial.
@@ -84,10 +91,13 @@ func (m *mapper) staysIntact(g *rowGroup, stored storedGroup, asIs bool) (_ bool
 func (m *mapper) intactSizes(g *rowGroup) (least, most int64) {
 	conf := &m.Conf
 	least = conf.RowGroupBytes * minStoredThirds / 3
-	most = min(conf.CopiedBytes, conf.RowGroupBytes*maxStoredFactor, conf.TargetFileBytes/storedPerFile)
+	most = mostIntact(conf)
 	if m.rules.AnyCut { // a reduce task would join smaller pieces
 		most = min(most, resources.Intact.Of(m.WholeBytes))
-		if g.Rows >= minIntactRows && !conf.StatesGroupSize() {
+		switch {
+		case conf.Partitioning.InPlace():
+			least = leastCompacted(conf, len(m.outputLeaves))
+		case g.Rows >= minIntactRows && !conf.StatesGroupSize():
 			least = conf.RowGroupBytes / smallGroupShare
 		}
 	}
@@ -95,6 +105,31 @@ func (m *mapper) intactSizes(g *rowGroup) (least, most int64) {
 		least = min(least, minAloneBytes)
 	}
 	return least, most
+}
+
+// mostIntact returns the size of the largest row group that stays intact, if there is memory for it.
+func mostIntact(c *model.JobConf) int64 {
+	return min(c.CopiedBytes, c.RowGroupBytes*maxStoredFactor, c.TargetFileBytes/storedPerFile)
+}
+
+// leastCompacted returns the size of the smallest row group that stays intact in a compaction.
+func leastCompacted(c *model.JobConf, leaves int) int64 {
+	return min(max(int64(leaves)*minCompactedChunk, c.RowGroupBytes/compactedShare), c.RowGroupBytes*minStoredThirds/3)
+}
+
+// KeepsSize reports whether a compaction copies all of a row group as it is stored, so that a plan need not encode it
+// to know its size.
+func KeepsSize(c *model.JobConf, g *input.RowGroup, leaves int, codec page.Codec) bool {
+	stored, ok := g.Leaves.(storedGroup)
+	if !ok || !c.Partitioning.InPlace() || len(c.SortBy)+len(c.Partitioning.Curves) > 0 || c.Spec.MaxRowsPerFile > 0 {
+		return false
+	}
+	for leaf := range leaves {
+		if _, asStored := stored.Chunk(leaf); !asStored {
+			return false
+		}
+	}
+	return g.Bytes >= leastCompacted(c, leaves) && g.Bytes <= mostIntact(c) && stored.Mostly(codec)
 }
 
 // storedSizes returns the size of the output's leaves in the input, the most that their copies take, and the size of
@@ -122,7 +157,7 @@ func (m *mapper) storedSizes(g *rowGroup, stored storedGroup) (size, largest, co
 func (m *mapper) keepsTogether(stored storedGroup) bool {
 	conf := &m.Conf
 	p := &conf.Partitioning
-	if m.encoding.Level != 0 || conf.RecordOutput() || len(conf.SortBy) > 0 || p.Parts > 0 || p.InPlace() {
+	if m.encoding.Level != 0 || conf.RecordOutput() || len(conf.SortBy) > 0 || p.Parts > 0 || len(p.Curves) > 0 {
 		return false
 	}
 	for slot, leaf := range m.keys.leaves[:m.keys.assigned] {
@@ -183,8 +218,8 @@ func (m *mapper) tryLeaves(g *rowGroup, stored storedGroup) (encoded int64, err 
 	return encoded, nil
 }
 
-// kindOf returns the kind of a leaf's chunk, if it needs a trial. One that Sluice has made with the same codec does
-// not.
+// kindOf returns the kind of a leaf's chunk, if it needs a trial. With the same codec it does not, if Sluice has made it
+// or the job is a compaction.
 func (m *mapper) kindOf(g *rowGroup, stored storedGroup, leaf int) (_ chunkKind, needsTrial bool) {
 	none := chunkKind{leaf: -1}
 	info, asStored := stored.Chunk(leaf)
@@ -195,7 +230,7 @@ func (m *mapper) kindOf(g *rowGroup, stored storedGroup, leaf int) (_ chunkKind,
 		leaf: leaf, from: page.Codec(info.Codec), to: m.copiedCodec(g, info), hasDict: info.HasDict, allDict: info.AllDict,
 		slotSize: int(math.Floor(2 * math.Log2(float64(info.Compressed)/float64(max(info.NumValues, 1))))),
 	}
-	if kind.from == kind.to && stored.BySluice() {
+	if kind.from == kind.to && (stored.BySluice() || m.Conf.Partitioning.InPlace()) {
 		return none, false
 	}
 	return kind, true

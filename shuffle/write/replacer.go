@@ -32,7 +32,6 @@ type replacer struct {
 	categories map[int]keptCategory // by leaf
 
 	keepsCodec bool
-	hashes     bool      // the rows of copied row groups are hashed, too
 	open       *rowGroup // of the rows in the page store
 	spills     int
 }
@@ -42,7 +41,7 @@ const onlyPartition = 0
 
 func (r *rewrite) newReplacer(c Config, crew *parallel.Crew, old *files.Old, number int) (*replacer, error) {
 	conf := &c.Conf
-	d := &replacer{old: old, readers: r.readers, hashes: conf.HashesLost || conf.Spec.Verify == model.VerifyContent}
+	d := &replacer{old: old, readers: r.readers}
 	use := parquet.CodecUse{}
 	use.Add(old.File.File, old.Chunk.Path)
 	conf.Codec = use.Most()

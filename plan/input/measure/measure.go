@@ -29,6 +29,7 @@ var (
 	// Rows counts the rows that the job selects from each row group or range of an item's only chunk.
 	Rows = inspect.Kind[[]int64]{Name: "rows", Read: countRows}
 	// RowBytes encodes the first item.Rows rows as one row group of the output, and returns the mean size of a row.
+	// Rows that a compaction copies count with their size in the input.
 	RowBytes = inspect.Kind[float64]{Name: "row_bytes", Read: rowBytes}
 	// Keys returns the span of the sort keys of an item. It has no Min if the item has no rows.
 	Keys = inspect.Kind[order.Span]{Name: "keys", Read: spanOfKeys}

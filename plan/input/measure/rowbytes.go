@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/write"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -65,10 +66,13 @@ func RowBytesOn(ctx context.Context, threads int, fsys vfs.FS, conf *model.JobCo
 	leaves := parquet.Leaves(sc)
 	columns := lists.Of(leaves, func(leaf *schema.Column) *column { return &column{enc: block.NewEncoder(leaf, o)} })
 	var rows int64
+	var total atomic.Int64
 	err = eachGroup(ctx, fsys, conf, item.Chunks, func(g *input.RowGroup) error {
 		n := min(g.Rows, item.Rows-rows)
 		add := func(leaf int) error { return eachBatch(g, []int{leaf}, n, columns[leaf].add) }
-		if err := parallel.Each(ctx, threads, len(columns), add); err != nil {
+		if write.KeepsSize(conf, g, len(leaves), o.Codec) {
+			total.Add(int64(float64(g.Bytes) * float64(n) / float64(g.Rows)))
+		} else if err := parallel.Each(ctx, threads, len(columns), add); err != nil {
 			return err
 		}
 		rows += n
@@ -80,7 +84,6 @@ func RowBytesOn(ctx context.Context, threads int, fsys vfs.FS, conf *model.JobCo
 	if err != nil || rows == 0 {
 		return 0, err
 	}
-	var total atomic.Int64
 	err = parallel.Each(ctx, threads, len(columns), func(leaf int) error {
 		size, err := columns[leaf].size(leaves[leaf], o)
 		total.Add(size)

@@ -1,9 +1,10 @@
-"""Draws jobs that copy column chunks: merges, selections, filters and partitions of the files of five writers."""
+"""Draws jobs that copy column chunks: merges, selections, filters, partitions and compactions of five writers' files."""
 
 from __future__ import annotations
 
 import os
 import random
+import shutil
 import statistics
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
@@ -20,7 +21,7 @@ import pyarrow.parquet as pq
 from . import structure
 from .data import ID, MILLION, PART, Dataset, generate
 from .thrift import read_footer, read_struct
-from .ways import NAMESPACE, Job, Options, Site
+from .ways import NAMESPACE, Job, Options, Site, compact
 
 PAGE_TYPE, CRC, DICTIONARY_PAGE_OFFSET, COMPRESSED_SIZE = 1, 4, 11, 7
 TYPE_DATA_V2 = 3
@@ -112,9 +113,14 @@ class Written(Dataset):
         return paths
 
 
+def compacts(seed: int) -> bool:
+    return seed % 3 == 0
+
+
 def draw_data(seed: int, writers: list[Writer]) -> Written:
     """Most files are large and belong to one partition. One is small, and one has rows of two partitions."""
-    data, rng = generate(seed, 6 * MILLION), random.Random(f"copies {seed}")
+    num_bytes = (48 if compacts(seed) else 6) * MILLION  # a compaction copies only with the default size of row groups
+    data, rng = generate(seed, num_bytes), random.Random(f"copies {seed}")
     ends = sorted([*((i + rng.uniform(-0.15, 0.15)) / 4 for i in (1, 2, 3)), rng.random(), 1.0])
     parts = pc.greater_equal(data.rows[ID], round(rng.choice([ends[1], 0.6]) * len(data.rows))).cast(pa.int32())
     rows = data.rows.set_column(1, data.rows.schema.field(PART), parts)
@@ -136,6 +142,16 @@ class CopyingJob(Job):
         self.copied_rows = 0
 
     def write(self) -> None:
+        if compacts(self.data.seed):
+            self.title += ", compacted"
+            shutil.copytree(self.input, self.out)
+            compact(self, self.out)
+        else:
+            self.write_output()
+        self.copied_rows = intact_rows(self.inputs, self.out.rglob("*.parquet"))
+        self.link_files()
+
+    def write_output(self) -> None:
         rng, source = self.rng, self.input
         options: Options = {}
         if rng.random() < 0.4:
@@ -150,8 +166,6 @@ class CopyingJob(Job):
             layouts: list[Options] = [{}, {"partition_by": PART}, {"partition_by": PART}, {"no_shuffle": True}]
             places: list[Options] = [{}, {"execution": "staged"}, {"coordinator": self.site.coordinator, "threads": None}]
             self.run("repartition", source, out=self.out, **rng.choice(layouts), **rng.choice(places), **options)
-        self.copied_rows = intact_rows(self.inputs, self.out.rglob("*.parquet"))
-        self.link_files()
 
     def select(self) -> list[str]:
         """Leaves half of the columns for the judges, and returns their names."""

@@ -309,18 +309,11 @@ func requests(u model.StoreUse) string {
 	return s
 }
 
-// contentHash returns the hash and the rows that it covers. Row groups that are copied unchanged are not hashed.
+// contentHash returns the hash and the rows that it covers.
 func contentHash(r model.Receipt) string {
-	copied := r.RowsOut - r.Hash.Rows
-	if r.State != model.JobSucceeded || copied < 0 {
-		copied = 0
-	}
 	s := fmt.Sprintf("%s over %s", r.Hash.RowSum, counted(r.Hash.Rows, "row"))
 	if len(r.Hash.Columns) > 0 { // a job that writes stored files again has no sums of columns
 		s += ", " + hashedColumns(lists.Of(r.Hash.Columns, func(c model.ColumnHash) string { return c.Name }))
-	}
-	if copied > 0 {
-		s += fmt.Sprintf("; without %s in row groups that were copied unchanged", counted(copied, "row"))
 	}
 	return s
 }

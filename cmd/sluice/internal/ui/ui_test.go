@@ -201,19 +201,6 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-func TestContentHashSaysWhatItIsOver(t *testing.T) {
-	r := model.Receipt{State: model.JobSucceeded, RowsOut: 10, Hash: model.ContentHash{Rows: 10, RowSum: 1}}
-	for hashed, want := range map[int64]string{
-		10: "0000000000000001 over 10 rows",
-		4:  "0000000000000001 over 4 rows; without 6 rows in row groups that were copied unchanged",
-	} {
-		r.Hash.Rows = hashed
-		if contentHash(r) != want {
-			t.Errorf("%d rows hashed: %q, want %q", hashed, contentHash(r), want)
-		}
-	}
-}
-
 func TestSmallJobHasAShortReceiptOnAScreen(t *testing.T) {
 	r := eventReceipt()
 	var whole, screen strings.Builder
