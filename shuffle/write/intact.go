@@ -27,7 +27,7 @@ const (
 	// A compaction copies a row group whose chunks have minCompactedChunk on average. With smaller ones, DuckDB and Polars
 	// scan a file over a quarter slower than with new row groups. It also needs 1/compactedShare of the default size, so
 	// that the next compaction does not take the file for one with tiny row groups.
-	minCompactedChunk = 128 << 10
+	minCompactedChunk = 256 << 10
 	compactedShare    = 5
 	// minAloneBytes is the size from which a row group that is a whole partition saves enough time to be copied.
 	minAloneBytes = 1 << 20
@@ -114,7 +114,7 @@ func mostIntact(c *model.JobConf) int64 {
 
 // leastCompacted returns the size of the smallest row group that stays intact in a compaction.
 func leastCompacted(c *model.JobConf, leaves int) int64 {
-	return min(max(int64(leaves)*minCompactedChunk, c.RowGroupBytes/compactedShare), c.RowGroupBytes*minStoredThirds/3)
+	return max(int64(leaves)*minCompactedChunk, c.RowGroupBytes/compactedShare)
 }
 
 // KeepsSize reports whether a compaction copies all of a row group as it is stored, so that a plan need not encode it
