@@ -39,7 +39,7 @@ func (w *Work) searchOptions(ctx context.Context, fsys vfs.FS, spec *model.JobSp
 	}}
 	// On a coordinator, keys go to the disk early, so that many plans can run at a time.
 	return losers.Options{FS: fsys, Threads: w.Threads, MemoryBytes: cmp.Or(w.Memory/2, core.PlanBytes), Area: a.place,
-		LossBytes: w.LossBytes}, a.close
+		LossBytes: w.LossBytes, ScratchBytes: int64(spec.MaxScratch)}, a.close
 }
 
 // dryRunSearch returns the resources for finding the losing rows of a job that does not run. It writes only to the
@@ -54,7 +54,8 @@ func dryRunSearch(fsys vfs.FS, memory int64, tempDirs ...string) (losers.Options
 type area struct {
 	create func() (_ losers.Place, remove func() error, _ error)
 
-	once    sync.Once
+	mu      sync.Mutex // guards the following fields; held while the directory is created or removed
+	tried   bool
 	created losers.Place
 	remove  func() error
 	err     error
@@ -62,13 +63,22 @@ type area struct {
 
 // place implements losers.Area.
 func (a *area) place(context.Context) (losers.Place, error) {
-	a.once.Do(func() { a.created, a.remove, a.err = a.create() })
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.tried {
+		a.tried = true
+		a.created, a.remove, a.err = a.create()
+		a.created.Remove = a.close
+	}
 	return a.created, a.err
 }
 
+// close removes the directory. The next call of place creates another one.
 func (a *area) close() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	remove := a.remove
-	a.remove = nil
+	a.remove, a.tried = nil, false
 	if remove == nil {
 		return nil
 	}

@@ -19,7 +19,7 @@ type Result struct {
 	Losing, Watched []layout.OldFile
 	Keys            *layout.KeyRange
 	Supersedes      bool
-	// KeyBytes is the size of the files with the keys that did not fit into the memory of this process.
+	// KeyBytes is the most that the files with keys have had at one time.
 	KeyBytes int64
 	// Empty is set if no plain file remains.
 	Empty *EmptyFile

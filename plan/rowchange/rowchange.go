@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -49,8 +48,8 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 	}
 	o, cleanup := acquire(fsys)
 	defer func() { err = errors.Join(err, cleanup()) }()
-	o.Written = new(atomic.Int64)
-	defer func() { p.result.KeyBytes = o.Written.Load() }()
+	o.ScratchBytes = int64(s.Job.Spec().MaxScratch) // in a dry run, too
+	o.Use = new(losers.Use)
 	p.Options = o
 	p.orders = losers.TextOrders{Columns: map[string]losers.Order{}, DateFormat: s.Job.DateFormat,
 		TimestampFormat: s.Job.TimestampFormat}
@@ -61,6 +60,11 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 	for err = errOtherOrder; errors.Is(err, errOtherOrder) || errors.Is(err, errTies); {
 		p.result = Result{Table: s.Table, Change: &layout.Change{}}
 		err = search(ctx)
+	}
+	p.result.KeyBytes = o.Use.ScratchBytes
+	if o.Use.Passes > 1 {
+		p.note(model.CodeScratch.Notef("the keys of the rows are read %d times, since they do not fit into the scratch "+
+			"space at once", o.Use.Passes))
 	}
 	return &p.result, err
 }

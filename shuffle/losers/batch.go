@@ -121,6 +121,9 @@ func (b *batch) digestKeys() {
 func (b *batch) encodeVersions(row int) (_ int, err error) {
 	all, kept, versions := b.step.rows, 0, b.step.versions[:0]
 	for i := 0; i < len(all) && len(versions) < stepBytes; i, row = i+1, row+1 {
+		if !b.Hashing.Range.has(all[i].hash) {
+			continue
+		}
 		if b.Side == probes && ((b.sieve != nil && !b.sieve.mayHave(all[i].hash)) || b.key.isNull(row)) {
 			continue
 		}

@@ -7,7 +7,7 @@ import (
 
 // tally counts the outcome of some buckets.
 type tally struct {
-	// Built is the number of the records that build.
+	// Built is the number of the records that build. That of a pass includes the rows that have lost during its scans.
 	Built int64 `json:"built"`
 	// Alone and Replacing are those of them that win, without and with a stored row of their key.
 	Alone     int64 `json:"alone"`

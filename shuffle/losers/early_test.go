@@ -81,9 +81,9 @@ func TestOnlyKeysThatRepeatAreDecidedEarly(t *testing.T) {
 			}
 			s := Begin(Options{FS: vfs.OS, Area: areaIn(vfs.OS, t.TempDir(), true), localBytes: 1}, byID, Newest)
 			must(0, s.AddNew(ctx, added))
-			if kept := must(s.Resolve(ctx)).Counts.Inserted; kept != int64(len(distinct)) || s.decided < c.least ||
-				s.decided > c.most {
-				t.Errorf("%s: %d rows of %d keys are kept, and %d have lost early", name, kept, len(distinct), s.decided)
+			early := s.decided
+			if kept := must(s.Resolve(ctx)).Counts.Inserted; kept != int64(len(distinct)) || early < c.least || early > c.most {
+				t.Errorf("%s: %d rows of %d keys are kept, and %d have lost early", name, kept, len(distinct), early)
 			}
 			must(0, s.Close())
 		}

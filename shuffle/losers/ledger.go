@@ -52,25 +52,28 @@ func (l *ledger) report(verdicts []rowID) error {
 	return l.check()
 }
 
-// reportBits records the first losses of a unit that builds. It does not keep the words.
+// reportBits records losses of a unit that builds. It does not keep the words.
 func (l *ledger) reportBits(unit int, rows int64, words []uint64) error {
-	u, lost := losses{rows: rows}, 0
+	lost := 0
 	for _, word := range words {
 		lost += bits.OnesCount64(word)
 	}
-	if int64(lost) > rows/64 {
-		u.bits = make([]uint64, (rows+63)/64)
-		copy(u.bits, words)
-	} else {
-		for i, word := range words {
-			for ; word != 0; word &= word - 1 {
-				u.add(uint32(64*i + bits.TrailingZeros64(word)))
-			}
-		}
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.units[builds][unit] = u
+	u := &l.units[builds][unit]
+	l.bytes -= u.bytes()
+	if u.rows = rows; u.bits == nil && int64(len(u.list)+lost) > rows/64 {
+		u.useBits()
+	}
+	for i, word := range words {
+		if u.bits != nil && word != 0 {
+			u.bits[i] |= word
+			continue
+		}
+		for ; word != 0; word &= word - 1 {
+			u.add(uint32(64*i + bits.TrailingZeros64(word)))
+		}
+	}
 	l.bytes += u.bytes()
 	return l.check()
 }
@@ -87,9 +90,13 @@ func (u *losses) bytes() int64 { return 4*int64(cap(u.list)) + 8*int64(len(u.bit
 // add adds a position to the list.
 func (u *losses) add(at uint32) {
 	u.list = append(u.list, at)
-	if int64(len(u.list)) <= u.rows/64 {
-		return
+	if int64(len(u.list)) > u.rows/64 {
+		u.useBits()
 	}
+}
+
+// useBits replaces the list.
+func (u *losses) useBits() {
 	u.bits = make([]uint64, (u.rows+63)/64)
 	for _, at := range u.list {
 		u.bits[at/64] |= 1 << (at % 64)

@@ -3,7 +3,8 @@
 // A Search has two phases. The scan turns each row into a record of its key, version and place, and scatters the
 // records by the hash of the key into buckets. Runs of buckets stay in memory while they fit, and otherwise go to the
 // Area. Then each bucket is resolved with a table of its distinct keys. If keys repeat often, the scan already drops
-// most rows that lose. Matches has only a scan.
+// most rows that lose. If the Area has no room for all records, both phases are repeated for one range of hashes at a
+// time. Matches has only a scan.
 //
 // On a cluster the items of both phases are inspections. The coordinator does an item without an answer itself.
 package losers
@@ -11,7 +12,6 @@ package losers
 import (
 	"cmp"
 	"context"
-	"sync/atomic"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -41,8 +41,10 @@ type Options struct {
 	LossBytes int64
 	// Area may be nil. A search that does not fit into the memory then fails.
 	Area Area
-	// Written, if set, counts the bytes that this process writes to the Area.
-	Written *atomic.Int64
+	// ScratchBytes limits the files in the Area; 0 means the size of its disk. With less, a search has more passes.
+	ScratchBytes int64
+	// Use, if set, records what the searches with these options have needed. They must not run at the same time.
+	Use *Use
 
 	// The following fields are for tests. 0 selects the default.
 	localBytes  int64  // replaces inspect.LocalBytes
@@ -50,7 +52,15 @@ type Options struct {
 	hashLoss    uint64 // the bits that are cleared in all hashes
 }
 
-// Area returns the directory for the temporary files of a search, and creates it in the first call. It is called
+// Use has the greatest figures of some searches.
+type Use struct {
+	// ScratchBytes is the size of the files in the Area at one time.
+	ScratchBytes int64
+	// Passes is how often the keys were read.
+	Passes int
+}
+
+// Area returns the directory for the temporary files of a search, and creates it if there is none. It is called
 // concurrently. Its owner removes the directory after the search.
 type Area func(context.Context) (Place, error)
 
@@ -60,6 +70,8 @@ type Place struct {
 	Dir string
 	// Shared reports that all executors of the cluster can use the directory.
 	Shared bool
+	// Remove removes a shared directory with the files of all executors. It may be nil: then they stay.
+	Remove func() error
 }
 
 // Unit is a row group, or a range of a file with records.

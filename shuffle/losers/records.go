@@ -3,6 +3,7 @@ package losers
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"math"
 	"math/bits"
 
@@ -40,6 +41,8 @@ func (id rowID) position() uint32 { return uint32(id) }
 type hashing struct {
 	BucketBits int    `json:"bucket_bits"`
 	Loss       uint64 `json:"loss,omitempty"` // bits that tests clear in all hashes, to cause collisions
+	// Range has the keys that get records.
+	Range keyRange `json:"range,omitzero"`
 }
 
 const (
@@ -118,6 +121,8 @@ type scatter struct {
 	used int64      // the capacity of these pages
 	free [][]byte
 	runs []run
+	// added is the size of all records so far, and spilled that of all runs, with those that have found no room.
+	added, spilled int64
 }
 
 func newScatter(s *store, h hashing, memoryBytes int64) *scatter {
@@ -152,6 +157,7 @@ func (w *scatter) add(ctx context.Context, slot int, id rowID, s state, key, ver
 		n += copy(to[n:], version)
 	}
 	w.open[slot] = w.open[slot][:len(page)+n]
+	w.added += int64(n)
 	return nil
 }
 
@@ -214,7 +220,15 @@ func (w *scatter) bytes(slot int) int64 {
 	return int64(n)
 }
 
-// spill moves all pages to a run, which is a file if it has more than inlineBytes.
+// reset drops all records.
+func (w *scatter) reset() {
+	clear(w.open)
+	clear(w.full)
+	w.used, w.runs = 0, nil
+}
+
+// spill moves all pages to a run, which is a file if it has more than inlineBytes. If the store is full, the pages are
+// dropped. The scan then continues, because its size decides the passes.
 func (w *scatter) spill(ctx context.Context, inlineBytes int) error {
 	if w.used == 0 {
 		return nil
@@ -235,6 +249,9 @@ func (w *scatter) spill(ctx context.Context, inlineBytes int) error {
 	}
 	w.used = 0
 	written, err := p.finish()
+	if w.spilled += written.Bytes; errors.Is(err, errNoRoom) {
+		return nil
+	}
 	if written.File == "" {
 		ends = nil
 	}

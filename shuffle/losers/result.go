@@ -10,7 +10,7 @@ import (
 
 // Resolve decides all keys.
 func (s *Search) Resolve(ctx context.Context) (*Result, error) {
-	s.closed, s.sieve = true, nil
+	s.closed = true
 	l := s.ledger
 	for side, rows := range s.rows {
 		for i, n := range rows {
@@ -20,7 +20,7 @@ func (s *Search) Resolve(ctx context.Context) (*Result, error) {
 	var t tally
 	if sum(s.rows[builds]) > 0 {
 		var err error
-		if t, err = s.resolveAll(ctx, l); err != nil {
+		if t, err = s.resolveInPasses(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -59,17 +59,22 @@ func (s *Search) spillAll(ctx context.Context) error {
 	})
 }
 
-// resolveAll reports the verdicts of all buckets.
-func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err error) {
+// resolvePass reports the verdicts of all buckets. The error is errNoRoom if records were dropped.
+func (s *Search) resolvePass(ctx context.Context) (all tally, err error) {
+	l := s.ledger
 	var v venue
-	if s.o.asks(ctx, sum(s.bucketBytes())) {
+	inMemory := len(s.allRuns()) == 0
+	if bytes := sum(s.bucketBytes()); s.o.asks(ctx, bytes) && (!inMemory || s.store.fits(2*bytes)) {
 		v = s.store.venue(ctx, &s.o)
 	}
 	asked := v.Dir != ""
-	if asked || len(s.allRuns()) > 0 {
+	if asked || !inMemory {
 		if err := s.spillAll(ctx); err != nil {
 			return all, err
 		}
+	}
+	if s.store.full.Load() {
+		return all, errNoRoom
 	}
 	runs, sizes := s.allRuns(), s.bucketBytes()
 	threads, memory := s.o.Threads, s.o.MemoryBytes/4/int64(s.o.Threads)
@@ -86,14 +91,16 @@ func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err erro
 	}
 	local, unpacking := newTurns(resolvers), newTurns(make([]bool, s.o.Threads))
 	portions := portionsOf(sizes, limit)
+	quota := s.store.quotas(sum(sizes))
 	var mu sync.Mutex // guards all
 	err = parallel.Each(ctx, s.o.running(asked), len(portions), func(i int) error {
 		p := portions[i].in(runs)
 		var answer *resolved
 		if asked && len(p.Spans) > 0 {
-			answer = resolveTask.Ask(ctx, s.first.conf, model.Split{Bytes: p.bytes()},
-				&resolveParams{Venue: v, Hashing: s.hashing, Rule: s.rule, Portion: p, Times: s.times,
-					Ranking: s.first.ranking()})
+			params := resolveParams{Venue: v, Hashing: s.hashing, Rule: s.rule, Portion: p, Times: s.times,
+				Ranking: s.first.ranking()}
+			params.Venue.Quota = quota(p.bytes())
+			answer = resolveTask.Ask(ctx, s.first.conf, model.Split{Bytes: p.bytes()}, &params)
 		}
 		unpack := func(bool) error { return unpackVerdicts(ctx, s.store, answer.Verdicts, l.report) }
 		var err error
@@ -121,10 +128,10 @@ func (s *Search) result(l *ledger, t tally) (*Result, error) {
 		chunks[side], lost[side] = chunksOf(s.chunks[side], units, won), n
 	}
 	rows := sum(s.rows[builds])
-	if t.Built+s.decided != rows || t.LostProbes != lost[probes] ||
+	if t.Built != rows || t.LostProbes != lost[probes] ||
 		(s.rule != Listed && t.Alone+t.Replacing+lost[builds] != rows) {
 		return nil, model.Failf(model.ReasonInternal, "the search for equal keys has read %d rows and marked %v, but "+
-			"counted %d during the scan and then %+v", rows, lost, s.decided, t)
+			"counted %+v", rows, lost, t)
 	}
 	switch s.rule {
 	case Listed:

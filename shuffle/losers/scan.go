@@ -57,8 +57,13 @@ type scanned struct {
 	Null *nullKey `json:"null,omitempty"`
 	// Decided are the rows that have lost already, and so have no record.
 	Decided decided `json:"decided,omitzero"`
-	// Runs are those of an executor.
-	Runs []run `json:"runs,omitempty"`
+	// Bytes is the size of the records.
+	Bytes int64 `json:"bytes,omitempty"`
+	// Runs are those of an executor, and Stored is the size of its files. Full reports that they have exceeded its
+	// quota. The answer then has neither Runs nor Decided.
+	Runs   []run `json:"runs,omitempty"`
+	Stored int64 `json:"stored,omitempty"`
+	Full   bool  `json:"full,omitempty"`
 }
 
 // nullKey is the place of a key that is wholly null, or of another null that is refused.
@@ -205,8 +210,9 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		return err
 	}
 	var err error
+	before := out.added
 	result.Decided, err = s.withEarly(ctx, chunks, first, out, func() error { return r.read(ctx, chunks) })
-	result.Rows = r.rows
+	result.Rows, result.Bytes = r.rows, out.added-before
 	if n := result.Null; n != nil {
 		if firstRows[n.Unit] > 0 {
 			n.Row = firstRows[n.Unit] + n.Position
@@ -253,7 +259,12 @@ func scanOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item 
 	if err := out.spill(ctx, p.Venue.InlineBytes); err != nil {
 		return result, err
 	}
-	result.Runs = out.runs
+	result.Runs, result.Bytes = out.runs, out.spilled
 	err = result.Decided.pack(out.store.pack(ctx, p.Venue.InlineBytes))
+	result.Stored, result.Full = out.store.used.Load(), out.store.full.Load()
+	if result.Full { // the coordinator has to meet a full disk itself
+		result.Runs, result.Decided = nil, decided{}
+		return result, out.store.diskFull
+	}
 	return result, err
 }

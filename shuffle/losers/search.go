@@ -2,6 +2,7 @@ package losers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,17 +37,31 @@ type Search struct {
 	first *scanner
 	// added has the arguments of AddNew and AddStored.
 	added struct{ news, stored []Rows }
-	// closed reports that no new rows may follow. sieve is then set, unless they are too many.
+	// closed reports that no new rows may follow.
 	closed bool
-	sieve  sieve
+	// scans has what each pass reads, and passes counts those that have begun.
+	scans  []*scan
+	passes int
+	// passBytes is the size of the records that a pass is planned for; 0 until one has found no room.
+	passBytes int64
 
 	mu        sync.Mutex // guards the following fields while items run
-	runs      []run      // of executors
-	decided   int64      // the rows that have lost during the scan
+	runs      []run      // of executors, in this pass
+	decided   int64      // the rows that have lost during the scans of this pass
 	summaries []summarizer
 	versions  []Texts
 	// nullInDeletes can have a name several times.
 	nullInDeletes []string
+}
+
+// scan is the work of one call of AddNew or AddStored, which later passes repeat.
+type scan struct {
+	*scanner
+	items []item
+	first int  // the number of its first unit in its side
+	large bool // it is worth asking executors
+	// bytes has the size of the records of each item in the last pass. Before the first one, it has their weights.
+	bytes []int64
 }
 
 // Begin returns a search without rows. The caller must call Close.
@@ -55,7 +70,7 @@ func Begin(o Options, k Key, r Rule) *Search {
 		k.NewestBy = nil
 	}
 	o = o.withDefaults()
-	s := &Search{o: o, key: k, rule: r, store: &store{area: o.Area, written: o.Written},
+	s := &Search{o: o, key: k, rule: r, store: &store{area: o.Area, limit: o.ScratchBytes}, passes: 1,
 		ledger: &ledger{limit: o.LossBytes}, versions: make([]Texts, len(k.NewestBy))}
 	if k.WholeRows {
 		s.seed = newSeed()
@@ -82,17 +97,12 @@ func (s *Search) Condition() string {
 }
 
 // AddStored reads the keys of stored rows. It skips row groups whose statistics exclude the new keys.
-func (s *Search) AddStored(ctx context.Context, r Rows) (err error) {
+func (s *Search) AddStored(ctx context.Context, r Rows) error {
 	s.added.stored = append(s.added.stored, r)
 	if s.rule == StoredOnly {
 		return s.add(ctx, r, scanParams{Side: builds, NewestBy: s.key.NewestBy})
 	}
-	if !s.closed && len(r.Chunks) > 0 {
-		s.closed = true
-		if s.sieve, err = s.sieveOfNew(ctx); err != nil {
-			return err
-		}
-	}
+	s.closed = s.closed || len(r.Chunks) > 0
 	p := scanParams{Side: probes, Condition: s.Condition(), NoKeys: sum(s.rows[builds]) == 0}
 	if s.rule == Newest {
 		p.NewestBy = s.key.NewestBy
@@ -100,11 +110,10 @@ func (s *Search) AddStored(ctx context.Context, r Rows) (err error) {
 	return s.add(ctx, r, p)
 }
 
-// Close releases the memory of the search, and removes its files unless the area is shared.
+// Close releases the memory of the search, and removes its files.
 func (s *Search) Close() error {
-	s.scatters, s.sieve = nil, nil
-	s.ledger = nil
-	return s.store.removeLocal()
+	s.scatters, s.ledger = nil, nil
+	return s.store.clear()
 }
 
 func sum(all []int64) (n int64) {
@@ -114,14 +123,14 @@ func sum(all []int64) (n int64) {
 	return n
 }
 
-// sieveOfNew returns nil if the new rows are too many.
+// sieveOfNew returns nil if the new rows of the pass are too many, or if some of their records were dropped.
 func (s *Search) sieveOfNew(ctx context.Context) (sieve, error) {
 	limit := s.o.MemoryBytes / sieveShare
 	if inspect.OnCluster(ctx) {
 		limit = min(limit, maxAskedSieveBytes)
 	}
-	found := newSieve(sum(s.rows[builds]), limit)
-	if found == nil {
+	found := newSieve(sum(s.rows[builds])*s.hashing.Range.width()/allRanges, limit)
+	if found == nil || s.store.full.Load() {
 		return nil, nil
 	}
 	add := func(_ int, page []byte) error {
@@ -170,8 +179,7 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 	if len(s.key.By) == 0 {
 		return nil, model.Failf(model.ReasonUser, "%s: a key needs at least one column", keyFlag(s.rule))
 	}
-	p.Rule, p.Hashing = s.rule, s.hashing
-	p.Orders = s.key.Orders
+	p.Rule, p.Orders = s.rule, s.key.Orders
 	p.By, p.EmptyIsNull = s.key.By, s.key.EmptyIsNull
 	if p.Side == probes {
 		p.EmptyIsNull = lists.Without(p.EmptyIsNull, s.key.StoresEmpty)
@@ -184,7 +192,6 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 	if err != nil {
 		return nil, err
 	}
-	sc.sieve = s.sieve
 	if s.first == nil {
 		s.first = sc
 	}
@@ -206,14 +213,16 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 // share prepares a scan for executors, and reports whether they can do it. Without an area they can only answer with
 // the few records that pass a small sieve.
 func (s *Search) share(ctx context.Context, sc *scanner) (bool, error) {
-	sc.Venue = s.store.venue(ctx, &s.o)
+	sc.Venue, sc.Sieve = s.store.venue(ctx, &s.o), parcel{}
 	if sc.sieve == nil || (sc.Venue.Dir == "" && len(sc.sieve)+headerBytes > s.o.inlineBytes) {
 		return sc.Venue.Dir != "", nil
 	}
 	p := s.store.pack(ctx, s.o.inlineBytes)
 	p.add(0, sc.sieve)
 	var err error
-	sc.Sieve, err = p.finish()
+	if sc.Sieve, err = p.finish(); errors.Is(err, errNoRoom) { // the scan only measures the records now
+		sc.Sieve, err = parcel{}, nil
+	}
 	return true, err
 }
 
@@ -225,30 +234,30 @@ func (s *Search) add(ctx context.Context, r Rows, p scanParams) error {
 	if s.scatters == nil {
 		s.begin(r.Chunks)
 	}
-	sc, err := s.scannerFor(r, p)
-	asked := err == nil && s.o.asks(ctx, weight(r.Chunks...))
-	if asked {
-		asked, err = s.share(ctx, sc)
+	reader, err := s.scannerFor(r, p)
+	if err != nil {
+		return err
+	}
+	sc := &scan{scanner: reader, first: len(s.rows[p.Side]), large: s.o.asks(ctx, weight(r.Chunks...))}
+	asked, err := s.prepare(ctx, sc, len(r.Chunks) > 0)
+	if err == nil {
+		sc.items, err = itemsOf(ctx, &s.o, r, asked)
 	}
 	if err != nil {
 		return err
 	}
-	items, err := itemsOf(ctx, &s.o, r, asked)
-	if err != nil {
-		return err
-	}
-	before := len(s.rows[p.Side])
+	sc.bytes = lists.Of(sc.items, func(it item) int64 { return weight(it.Chunks...) })
+	s.scans = append(s.scans, sc)
 	rows := make([]int64, allUnits(r.Chunks))
 	s.ledger.units[p.Side] = append(s.ledger.units[p.Side], make([]losses, len(rows))...)
-	local := newTurns(s.scatters)
-	err = parallel.Each(ctx, s.o.running(asked), len(items), func(i int) error {
-		found, err := s.scanItem(ctx, sc, items[i].Split, before+items[i].first, asked, local)
-		copy(rows[items[i].first:], found.Rows)
-		if err == nil && found.Null != nil {
-			found.Null.Unit += items[i].first
+	err = s.run(ctx, s.scans[len(s.scans)-1:], asked, func(it *item, found *scanned) error {
+		copy(rows[it.first:], found.Rows)
+		if found.Null != nil {
+			found.Null.Unit += it.first
 			return found.Null
 		}
-		return err
+		s.describe(found, p.Side)
+		return nil
 	})
 	if null, ok := err.(*nullKey); ok { //nolint:errorlint // it is not wrapped
 		return null.failure(r, rows, s.rule, s.key) // all earlier items have ended
@@ -257,18 +266,52 @@ func (s *Search) add(ctx context.Context, r Rows, p scanParams) error {
 	return err
 }
 
-// scanItem scans an item on an executor, or else in this process.
-func (s *Search) scanItem(ctx context.Context, sc *scanner, item model.Split, first int, asked bool,
-	local turns[*scatter]) (found scanned, err error) {
-	var answer *scanned
-	if asked {
-		p := sc.scanParams
-		p.First = first
-		answer = scanTask.Ask(ctx, sc.conf, item, &p)
+// prepare gives a scan the range and the sieve of this pass, and reports whether executors get its items.
+func (s *Search) prepare(ctx context.Context, sc *scan, hasRows bool) (asked bool, err error) {
+	sc.Hashing = s.hashing
+	if sc.Side == probes && hasRows {
+		if sc.sieve, err = s.sieveOfNew(ctx); err != nil {
+			return false, err
+		}
 	}
+	if !sc.large || s.staysInMemory() {
+		return false, nil
+	}
+	return s.share(ctx, sc.scanner)
+}
+
+// run runs the first of some scans, and leaves room for the others. It calls done concurrently, for each item.
+func (s *Search) run(ctx context.Context, scans []*scan, asked bool, done func(*item, *scanned) error) error {
+	sc := scans[0]
+	defer func() { sc.sieve = nil }()
+	// The size of a few records varies much from pass to pass, so each item gets some room in addition.
+	extra := int64(s.o.inlineBytes)
+	quota := s.store.quotas(lists.Sum(scans, func(sc *scan) int64 { return sum(sc.bytes) + extra*int64(len(sc.items)) }))
+	local := newTurns(s.scatters)
+	return parallel.Each(ctx, s.o.running(asked), len(sc.items), func(i int) error {
+		it := &sc.items[i]
+		var answer *scanned
+		if asked {
+			p := sc.scanParams
+			p.First, p.Venue.Quota = sc.first+it.first, quota(sc.bytes[i]+extra)
+			answer = scanTask.Ask(ctx, sc.conf, it.Split, &p)
+		}
+		found, err := s.collect(ctx, sc, it, answer, local)
+		if err != nil {
+			return err
+		}
+		sc.bytes[i] = found.Bytes
+		return done(it, &found)
+	})
+}
+
+// collect adds the records of an item to the pass. Without the answer of an executor, it scans the item itself.
+func (s *Search) collect(ctx context.Context, sc *scan, it *item, answer *scanned,
+	local turns[*scatter]) (found scanned, err error) {
+	first := sc.first + it.first
 	err = local.take(ctx, func(w *scatter) (err error) {
 		if answer == nil {
-			found, err = sc.scan(ctx, item.Chunks, first, w)
+			found, err = sc.scan(ctx, it.Chunks, first, w)
 		} else {
 			found, err = *answer, s.addInline(ctx, answer.Runs, w)
 		}
@@ -279,18 +322,28 @@ func (s *Search) scanItem(ctx context.Context, sc *scanner, item model.Split, fi
 			return s.ledger.reportBits(first+unit, found.Rows[unit], words)
 		})
 	})
+	s.store.used.Add(found.Stored)
+	if found.Full {
+		s.store.full.Store(true)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs = append(s.runs, slices.DeleteFunc(found.Runs, func(r run) bool { return r.Parcel.File == "" })...)
 	s.decided += found.Decided.Rows
+	return found, err
+}
+
+// describe adds what the first pass has found out about the values of an item.
+func (s *Search) describe(found *scanned, of side) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for i := range found.Summaries {
 		s.summaries[i].merge(found.Summaries[i])
 	}
 	for i := range found.Versions {
-		s.versions[i].merge(found.Versions[i], sc.Side)
+		s.versions[i].merge(found.Versions[i], of)
 	}
 	s.nullInDeletes = append(s.nullInDeletes, found.NullInDeletes...)
-	return found, err
 }
 
 // addInline adds the records of the runs that are in no file.

@@ -150,14 +150,18 @@ func TestFaultsOfTheAreaAreReported(t *testing.T) {
 	wantFailure(t, err, model.ReasonUser, "--memory-limit")
 
 	space := must(scratch.Open(scratch.Config{FS: vfs.OS, Kind: "test",
-		Dirs: []scratch.Dir{{Path: t.TempDir(), Limit: 40 << 10}}}))
+		Dirs: []scratch.Dir{{Path: t.TempDir(), Limit: 1 << 10}}}))
 	defer space.Close()
 	o.Area = areaIn(space.FS(), space.Dirs()[0], false)
-	_, _, err = search(t.Context(), o, byID, Newest, r, Rows{})
+	many := writeRows(t, false, ids(0, 100_000))
+	_, _, err = search(t.Context(), o, byID, Newest, many, Rows{})
 	wantFailure(t, err, model.ReasonDiskFull, "--temp-dir")
 	if space.Used() != 0 {
 		t.Errorf("%d bytes are left", space.Used())
 	}
+	_, _, err = search(t.Context(), Options{FS: vfs.OS, MemoryBytes: o.MemoryBytes, Area: o.Area, ScratchBytes: 1},
+		byID, Newest, many, Rows{})
+	wantFailure(t, err, model.ReasonUser, "--unique-by", "--max-scratch")
 
 	dir := t.TempDir()
 	o.Area = areaIn(vfs.OS, dir, false)

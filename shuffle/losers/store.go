@@ -43,20 +43,30 @@ type parcel struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-// store reads and writes the files of a search. Its methods may be called concurrently.
+// store reads and writes the files of a search. Its methods may be called concurrently, except clear.
 type store struct {
-	area    Area
-	written *atomic.Int64 // see Options; may be nil
+	area Area
+	// limit is the most that the files may have; 0 means no limit. used has their size, with those of executors.
+	limit int64
+	used  atomic.Int64
+	// full is set once a file has found no room. No file is written from then on.
+	full atomic.Bool
 
-	mu      sync.Mutex // guards created
-	created []string
+	mu       sync.Mutex // guards the following fields
+	created  []string
+	diskFull error // the last failure on a full disk
 }
+
+// errNoRoom reports that a parcel was not written because the store is full.
+var errNoRoom = errors.New("the keys of the rows exceed the scratch space")
 
 // venue is what an executor needs for any item.
 type venue struct {
 	Dir         string `json:"dir,omitempty"` // of the area; "" if executors share none
 	MemoryBytes int64  `json:"memory_bytes"`
 	InlineBytes int    `json:"inline_bytes"`
+	// Quota limits the files of the item; 0 means no limit.
+	Quota int64 `json:"quota,omitempty"`
 }
 
 // venue creates the area for the items of executors.
@@ -74,7 +84,35 @@ func (v *venue) store(fsys vfs.FS) *store {
 	if v.Dir == "" {
 		return new(store)
 	}
-	return &store{area: func(context.Context) (Place, error) { return Place{FS: fsys, Dir: v.Dir, Shared: true}, nil }}
+	return &store{limit: v.Quota,
+		area: func(context.Context) (Place, error) { return Place{FS: fsys, Dir: v.Dir, Shared: true}, nil }}
+}
+
+// quotas returns a function that divides the room that is left now among items with some bytes in all.
+func (s *store) quotas(all int64) func(bytes int64) int64 {
+	free := float64(s.limit - s.used.Load())
+	return func(bytes int64) int64 {
+		switch {
+		case s.full.Load():
+			return 1
+		case s.limit == 0:
+			return 0
+		}
+		return max(int64(free*float64(bytes)/float64(all)), 1)
+	}
+}
+
+// fits reports whether there is room for more bytes.
+func (s *store) fits(bytes int64) bool { return s.limit == 0 || s.used.Load()+bytes <= s.limit }
+
+// take counts more bytes of a file, or returns errNoRoom.
+func (s *store) take(bytes int64) error {
+	if used := s.used.Add(bytes); s.full.Load() || (s.limit > 0 && used > s.limit) {
+		s.used.Add(-bytes)
+		s.full.Store(true)
+		return errNoRoom
+	}
+	return nil
 }
 
 func (s *store) place(ctx context.Context) (Place, error) {
@@ -85,22 +123,27 @@ func (s *store) place(ctx context.Context) (Place, error) {
 	return s.area(ctx)
 }
 
-// removeLocal removes the files that this process has written to a directory of its own.
-func (s *store) removeLocal() error {
-	if len(s.created) == 0 {
+// clear removes all files.
+func (s *store) clear() error {
+	s.full.Store(false)
+	if s.used.Swap(0) == 0 && len(s.created) == 0 {
 		return nil
 	}
+	created := s.created
+	s.created = nil
 	p, err := s.place(context.Background())
-	if err != nil || p.Shared {
-		return err
+	switch {
+	case err != nil, p.Shared && p.Remove == nil:
+		return nil // without an area there are no files, and its error is reported already
+	case p.Shared:
+		return p.Remove()
 	}
 	var errs []error
-	for _, name := range s.created {
+	for _, name := range created {
 		if err := p.FS.Remove(p.Dir + "/" + name); !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
 	}
-	s.created = nil
 	return errors.Join(errs...)
 }
 
@@ -136,14 +179,18 @@ func (p *packer) add(tag int, data []byte) {
 
 func (p *packer) write(data []byte) {
 	p.parcel.Bytes += int64(len(data))
-	if p.err == nil && p.file == nil && p.parcel.Bytes > int64(p.inline) {
+	if p.err != nil {
+		return
+	}
+	if p.parcel.Bytes <= int64(p.inline) {
+		p.parcel.Inline = append(p.parcel.Inline, data...)
+		return
+	}
+	p.err = p.store.take(int64(len(p.parcel.Inline) + len(data)))
+	if p.err == nil && p.file == nil {
 		p.err = p.create()
 	}
-	switch {
-	case p.err != nil:
-	case p.file == nil:
-		p.parcel.Inline = append(p.parcel.Inline, data...)
-	default:
+	if p.err == nil {
 		_, p.err = p.buffer.Write(data)
 	}
 }
@@ -167,16 +214,13 @@ func (p *packer) create() (err error) {
 	return err
 }
 
-// finish closes the file. It must be called in any case.
+// finish closes the file. It must be called in any case. The error is errNoRoom if the limit or the disk is reached.
 func (p *packer) finish() (parcel, error) {
 	if p.file != nil {
 		p.err = cmp.Or(p.err, p.buffer.Flush(), p.file.Close())
-		if p.store.written != nil {
-			p.store.written.Add(p.parcel.Bytes)
-		}
 	}
 	switch {
-	case p.err == nil || p.place.Dir == "":
+	case p.err == nil || p.place.Dir == "" || errors.Is(p.err, errNoRoom):
 		return p.parcel, p.err
 	case !errors.Is(p.err, syscall.ENOSPC) && !errors.Is(p.err, syscall.EDQUOT):
 		return p.parcel, model.Failf(model.ReasonIO, "the keys of the rows cannot be stored in %s: %w", p.place.Dir, p.err)
@@ -185,8 +229,12 @@ func (p *packer) finish() (parcel, error) {
 	if p.place.Shared {
 		advice = "make room next to the output"
 	}
-	return p.parcel, model.Failf(model.ReasonDiskFull, "%s has no space for the keys of the rows (%w): %s", p.place.Dir,
+	p.store.mu.Lock()
+	defer p.store.mu.Unlock()
+	p.store.diskFull = model.Failf(model.ReasonDiskFull, "%s has no space for the keys of the rows (%w): %s", p.place.Dir,
 		p.err, advice)
+	p.store.full.Store(true)
+	return p.parcel, errNoRoom
 }
 
 // withFile calls read for a file of the area.
