@@ -32,6 +32,8 @@ type Pass struct {
 	Share float64 `json:"share,omitempty"`
 	// Samples is the number of positions that each map task reports, drawn from all of its rows; see MapOutput.Sample.
 	Samples int `json:"samples,omitempty"`
+	// SampleTo is zero, except in an empty pass that draws only from the rows with From <= position < SampleTo.
+	SampleTo Position `json:"sample_to,omitzero"`
 	// Continues states that an earlier pass has rows of the first partition, and Cuts that a later one has rows of the
 	// last.
 	Continues bool `json:"continues,omitempty"`
@@ -47,6 +49,9 @@ type Pass struct {
 
 // IsEmpty reports whether the pass has no rows. It only draws the sample.
 func (p *Pass) IsEmpty() bool { return p.From.Compare(&p.To) >= 0 }
+
+// RefinesSample reports whether the pass has a SampleTo.
+func (p *Pass) RefinesSample() bool { return p.SampleTo.Compare(&p.From) > 0 }
 
 // DividesPartition reports whether the pass has only some rows of a partition. p may be nil.
 func (p *Pass) DividesPartition() bool { return p != nil && (p.Continues || p.Cuts) }

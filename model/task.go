@@ -535,6 +535,8 @@ type MapOutput struct {
 	// evenly from these and from Rows.
 	Elsewhere int64      `json:"elsewhere,omitempty"`
 	Sample    []Position `json:"sample,omitempty"`
+	// SampledRows is the number of rows from which Sample is drawn, if the pass has a SampleTo.
+	SampledRows int64 `json:"sampled_rows,omitempty"`
 }
 
 // WriteOutput is the report of a finished reduce or direct attempt. The manifest next to the staged files lists them.

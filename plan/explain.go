@@ -136,6 +136,9 @@ func (p *Plan) ExplainQueries(ctx context.Context) (layout.Queries, error) {
 		p.explainWriting(&q)
 	}
 	q.AddNotes(aside...)
+	if text := p.request.room(p.Job.Spec()).OnePassWarning(q.Need, !p.request.Cluster); text != "" {
+		q.AddNotes(model.CodeScratch.Warning(text))
+	}
 	removed, notes, err := p.forecast(ctx, replace.Outcome{New: removal.Size{Rows: removal.Unknown}},
 		func() ([]layout.PartitionRows, error) { return nil, nil })
 	q.Removed = removed

@@ -56,7 +56,8 @@ func (p *Plan) explainPasses(e *layout.Explanation) {
 	e.Passes = passes
 	if warning != "" {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: warning})
-	} else if passes != nil {
+	}
+	if passes != nil && passes.Count.Value <= layout.MaxReads {
 		e.Scratch.Peak = layout.Figure{Value: room.Bytes, Kind: layout.UpperBound}
 		e.Scratch.ReduceTask = min(e.Scratch.ReduceTask, room.Bytes/2)
 	}

@@ -41,6 +41,9 @@ func TestPassesEqualOnePass(t *testing.T) {
 			t.Parallel()
 			j := drawPassJob(t, seed, warehouse)
 			place := []string{"--execution", "staged", "--threads", oneOf(j.r, "1", "2"), "--temp-dir", t.TempDir()}
+			if j.longKeys {
+				place = append(place, "--memory-limit", "64MiB")
+			}
 			onCluster := j.r.IntN(2) == 0
 			if onCluster {
 				place = []string{"--coordinator", roomy}
@@ -58,6 +61,10 @@ func TestPassesEqualOnePass(t *testing.T) {
 			if one.Passes != 0 || several.Passes < 2 {
 				t.Fatalf("the receipts state %d and %d passes, want none and several", one.Passes, several.Passes)
 			}
+			// A coordinator that compares the keys alone has enough memory for them.
+			if j.longKeys && (!onCluster || j.output != "iceberg") && (one.readsKeysAgain() || !several.readsKeysAgain()) {
+				t.Errorf("the notes are %q and %q, want only the second to read the keys again", one.Notes, several.Notes)
+			}
 			if !reflect.DeepEqual(one.passCounts, several.passCounts) {
 				t.Errorf("the receipt of %d passes has %+v, want %+v", several.Passes, several.passCounts, one.passCounts)
 			}
@@ -70,6 +77,25 @@ func TestPassesEqualOnePass(t *testing.T) {
 				j.compareFiles(t, name, &several, &one, room)
 			}
 		})
+	}
+}
+
+func TestPlansSayWhereScratchIsShort(t *testing.T) {
+	needDuckDB(t)
+	dir := t.TempDir()
+	in := filepath.Join(dir, "in.parquet")
+	writeParquet(t, in, "SELECT i AS id, hash(i) AS n FROM range(1500000) t(i)")
+	for want, job := range map[string][]string{
+		"the keys of the rows are read": {"repartition", in, "--unique-by", "id", "--memory-limit", "64MiB", "--dry-run"},
+		"a query cannot run in passes": {"plan", "query", "select id, count(*) as c from t group by id", "--input", "t=" + in,
+			"--by", "id", "-n", "4"},
+	} {
+		for limit, isShort := range map[string]bool{"8MiB": true, "1GiB": false} {
+			r := mustSluice(t, slices.Concat(job, []string{"--out", filepath.Join(dir, "out"), "--max-scratch", limit})...)
+			if text := r.stdout + r.stderr; strings.Contains(text, want) != isShort {
+				t.Errorf("%v with %s:\n%s", job, limit, text)
+			}
+		}
 	}
 }
 
@@ -103,7 +129,13 @@ type passResult struct {
 	ShuffleBytes int64 `json:"shuffle_bytes"`
 	BytesOut     int64 `json:"bytes_out"`
 
+	Notes []string `json:"notes"`
+
 	partitions map[string]*passPartition
+}
+
+func (r *passResult) readsKeysAgain() bool {
+	return strings.Contains(strings.Join(r.Notes, "\n"), "the keys of the rows are read")
 }
 
 // passPartition describes the files of a partition, in the order of their names.

@@ -43,6 +43,15 @@ var passLayouts = []struct {
 // largeScale multiplies the rows of a few jobs. Only then do files have enough pieces to be of the right size.
 const largeScale = 6
 
+// rowSizes states how the bytes are distributed among the rows of an input.
+type rowSizes int
+
+const (
+	equalRows    rowSizes = iota
+	growingRows           // later rows are larger
+	fewLargeRows          // up to 3 % of the rows have most of the bytes, and keys of their own
+)
+
 // passJob is a drawn job with its input.
 type passJob struct {
 	r   *rand.Rand
@@ -51,15 +60,16 @@ type passJob struct {
 	warehouse string
 	seed      int
 
-	input    []string // the arguments that name it
-	flags    []string
-	layout   passLayout
-	key      string   // $KEY
-	sortBy   []string // the order of --sort-within, in SQL
-	scale    int      // 1 or largeScale
-	rowsGrow bool     // later rows of the input are larger
-	target   int64    // of the files
-	output   string   // directory, delta or iceberg
+	input  []string // the arguments that name it
+	flags  []string
+	layout passLayout
+	key    string   // $KEY
+	sortBy []string // the order of --sort-within, in SQL
+	scale  int      // 1 or largeScale
+	// longKeys states that the job has --unique-by with keys that fit neither into its memory nor into its scratch.
+	longKeys bool
+	target   int64  // of the files
+	output   string // directory, delta or iceberg
 	// stored is a file that is loaded into the output before the job, with storedFlags; empty for a new output.
 	stored      string
 	storedFlags []string
@@ -87,9 +97,10 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 	kind := passLayouts[seed%len(passLayouts)]
 	j := &passJob{r: r, dir: t.TempDir(), warehouse: warehouse, seed: seed, layout: oneOf(r, kind.variants...),
 		target: oneOf[int64](r, 64<<10, 64<<10, 512<<20), output: "directory"}
-	j.scale, j.rowsGrow = 1, r.IntN(4) == 0
-	if r.IntN(12) == 0 {
-		j.scale, j.rowsGrow = largeScale, false
+	sizes := oneOf(r, equalRows, equalRows, growingRows, fewLargeRows, fewLargeRows)
+	j.scale, j.longKeys = 1, r.IntN(8) == 0 && kind.kind != "random order"
+	if r.IntN(16) == 0 || j.longKeys {
+		j.scale, sizes = largeScale, equalRows
 		j.target = 512 << 10
 	}
 	flags := j.layout.flags
@@ -112,7 +123,7 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 	flags += oneOf(r, "", "", "", " --where item~>~1000", " --where number~is~not~null~or~id~>~2000", " --verify content",
 		" --compression zstd")
 
-	j.writeInput(t, passRows(r, j.rowsGrow, j.scale))
+	j.writeInput(t, passRows(r, sizes, j.scale))
 	if kind.kind != "random order" {
 		flags += j.drawOutput(t, flags)
 	}
@@ -125,7 +136,7 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 
 // passRows returns a query for scale times 3 to 5 MB of rows. Their keys can be skewed, null, in order, or alike at the
 // beginning.
-func passRows(r *rand.Rand, grow bool, scale int) string {
+func passRows(r *rand.Rand, sizes rowSizes, scale int) string {
 	draw := func(n int) string { return fmt.Sprintf("(hash(i, %d) %% %d)::BIGINT", r.Uint32(), n) }
 	mostly := func(frequent, other string) string {
 		return fmt.Sprintf("CASE WHEN %s < %d THEN %s ELSE %s END", draw(100), oneOf(r, 0, 5, 40, 70, 95), frequent, other)
@@ -135,14 +146,28 @@ func passRows(r *rand.Rand, grow bool, scale int) string {
 	text := fmt.Sprintf("repeat('w', %d) || %s", oneOf(r, 1, 1, 60, 200), oneOf(r, draw(5000), "(100000 + i)"))
 	tag := mostly(oneOf(r, "NULL", "'t1'"), "'t' || "+oneOf(r, draw(3), draw(12), draw(60), "(i // 900)"))
 	at := mostly("NULL", "TIMESTAMP '2024-01-01' + to_minutes("+oneOf(r, draw(300_000), "i * 40")+")")
+	text = mostly(oneOf(r, "NULL", "'w'"), text)
 	hashes := "8"
-	if grow {
+	switch sizes {
+	case equalRows:
+	case growingRows:
 		hashes = "1 + i // 500"
+	case fewLargeRows:
+		// They are scattered, or follow each other at the beginning or in the middle of the input.
+		each := oneOf(r, 33, 33, 150)
+		isLarge := oneOf(r, draw(each)+" = 0", draw(each)+" = 0", fmt.Sprint("i < ", 7000/each),
+			fmt.Sprint("i BETWEEN 3000 AND ", 3000+7000/each))
+		ifLarge := func(own, other string) string {
+			return fmt.Sprintf("CASE WHEN %s THEN %s ELSE %s END", isLarge, own, other)
+		}
+		hashes = ifLarge(fmt.Sprint(7*each), "1")
+		number, text = ifLarge("501", number), ifLarge("'x'", text)
+		tag, at = ifLarge("'large'", tag), ifLarge("TIMESTAMP '2024-02-02'", at)
 	}
 	return fmt.Sprintf(`SELECT i AS id, i - %s * %s AS item, %s AS number, %s AS text, %s AS tag, %s AS day, %s AS "at",
-		false AS stored, array_to_string([sha256(i || '/' || n) FOR n IN range(%s)], 'x') AS noise FROM range(%d) t(i)`,
-		draw(2), draw(3000), number, mostly(oneOf(r, "NULL", "'w'"), text), tag, draw(2), at,
-		hashes, scale*(6000+r.IntN(3000)))
+		false AS stored, array_to_string([sha256(key || '/' || n) FOR n IN range(%s)], 'x') AS noise
+		FROM (SELECT i, i - %[1]s * %[2]s AS key FROM range(%[9]d) t(i))`,
+		draw(2), draw(3000), number, text, tag, draw(2), at, hashes, scale*(6000+r.IntN(3000)))
 }
 
 // writeInput divides rows among some files of one format.
@@ -197,6 +222,10 @@ func (j *passJob) drawOutput(t *testing.T, before string) string {
 	flags := oneOf(j.r, "", "", "", "", " --unique-by item", " --unique-by item --newest-by id", " --mode append",
 		" --mode overwrite", " --mode upsert --unique-by item", " --mode append --unique-by item",
 		fmt.Sprint(" --max-rows-per-file ", j.scale*150))
+	if j.longKeys {
+		flags = " --unique-by item,noise" + oneOf(j.r, "", " --newest-by id", " --mode upsert", " --mode append",
+			" --mode upsert --newest-by number")
+	}
 	if strings.Contains(flags, "--mode") {
 		// The stored rows come from the input itself, so that they have the same types.
 		j.stored = filepath.Join(j.dir, "stored")

@@ -270,7 +270,8 @@ func (a *app) planQueries(ctx context.Context, cl clusterFlags, j job) error {
 		return err
 	}
 	e.Need.Replicas = j.Replicas
-	if text := e.Need.Warning(d.Executors); text != "" {
+	warned := slices.ContainsFunc(e.NoteDetails, func(n model.Note) bool { return n.Code == model.CodeScratch })
+	if text := e.Need.Warning(d.Executors); text != "" && !warned {
 		e.AddNotes(model.CodeScratch.Warning(text))
 	}
 	if j.Out == stdoutOut {

@@ -106,16 +106,21 @@ func (c *Core) whyTooLarge(j *job) string {
 	if !j.inPasses() || j.Passes.current().IsEmpty() || j.rewrites(len(j.Stages)-1) {
 		return ""
 	}
-	in, _ := c.passInput(j)
-	room, now := in.Room, j.Passes.current()
-	in.From = now.From
-	in.Room.Bytes = 1 // the pass is then as small as it can be
-	least, size := in.NextPass()
+	room := c.room(j)
+	in, _ := c.passInput(j, &room)
+	lacksPasses := in.LacksPasses()
+	in.Room.Bytes, in.PassesLeft = 1, 0 // the pass is then as small as it can be
+	_, size := in.NextPass()
 	// The estimate can be below what has just proved to be too little.
-	need := model.Size(max(room.Need(size), room.Bytes+room.Bytes/4))
-	if least.Share*layout.MaxPasses > 1.25 {
-		return fmt.Sprintf("one partition needs about %s of scratch, and the job has %s", need, model.Size(room.Bytes))
+	need := max(room.Need(size), room.Bytes+room.Bytes/4)
+	if lacksPasses {
+		need = max(need, room.Least(j.Passes.Outputs.Value, j.Passes.Collected))
+		return fmt.Sprintf("with %s the job would read its input over %d times, so it needs about %s of scratch",
+			model.Size(room.Bytes), layout.MaxReads, model.Size(need))
 	}
-	return fmt.Sprintf("even in %d passes the job needs about %s of scratch, and has %s", layout.MaxPasses, need,
-		model.Size(room.Bytes))
+	part := "one partition"
+	if j.Conf.AllowsSeveralFiles() {
+		part = "the smallest pass"
+	}
+	return fmt.Sprintf("%s needs about %s of scratch, and the job has %s", part, model.Size(need), model.Size(room.Bytes))
 }

@@ -20,7 +20,7 @@ import (
 //   - It is given up, because it has found no space. The next pass has fewer of its rows.
 //
 // Either way its map outputs are removed. Passes are chosen one at a time, for the space that there is then, from a
-// sample of all rows. The first map stage that has a model.Pass and finishes has drawn it.
+// sample of all rows; see passsample.go.
 //
 // Invariant: the finished passes and the current one cover the positions from the beginning on, without a gap and
 // without an overlap. The reasons are in docs/internals/adr/0291-passes.md.
@@ -32,7 +32,7 @@ type passes struct {
 	Collected int64         `json:"collected,omitempty"`
 	// List has the passes in the order in which they started. It is never empty.
 	List []pass `json:"list"`
-	// Sample and Input are set together, when the pass that has drawn the sample ends.
+	// Sample and Input are set when the pass that has drawn the first sample ends.
 	Sample layout.Sample `json:"sample,omitempty"`
 	Input  *passInput    `json:"input,omitempty"`
 }
@@ -130,7 +130,7 @@ func (c *Core) advancePasses(j *job, n int) *model.Failure {
 	case n == 0 && !j.inPasses():
 		// A job that may fit tries it, and so does one for which passes may not help: more executors can join.
 		count := c.room(j).Passes(p.Outputs.Value, p.Collected)
-		if count > 1 && count <= layout.MaxPasses && p.Outputs.Kind != layout.UpperBound {
+		if count > 1 && count <= layout.MaxReads && p.Outputs.Kind != layout.UpperBound {
 			c.startPass(j, j.firstPass(count))
 		}
 	case n == p.mapStage()+1 && j.inPasses():
@@ -145,10 +145,9 @@ func (j *job) isFused() bool { return j.Conf.Execution == model.ExecutionFused }
 
 // firstPass returns the pass that draws the sample; see layout.FirstPass.
 func (j *job) firstPass(count int64) *PassStarted {
-	from, to := j.splitsOf(0)
-	first := layout.FirstPass(j.Conf.Partitioning, count, to-from)
+	first := layout.FirstPass(j.Conf.Partitioning, count, j.mapTasksOfPass())
 	all := j.Passes.Outputs.Value
-	rowBytes := j.measuredRowBytes()
+	rowBytes := j.measuredRowBytes(false)
 	if rowBytes > 0 {
 		all = int64(rowBytes * float64(j.rowsOfInput()))
 	}
@@ -157,54 +156,74 @@ func (j *job) firstPass(count int64) *PassStarted {
 		Size: layout.PassSize{Outputs: outputs, Collected: min(j.Passes.Collected, outputs), Later: all - outputs}}
 }
 
-// measuredRowBytes returns the size of a row in the latest map outputs; 0 if there were none.
-func (j *job) measuredRowBytes() float64 {
-	p := j.Passes
-	if n := p.mapStage(); n < j.fixedStages() {
-		// A few rows say little, because each piece has a fixed size.
-		s := j.Stages[n].sums(false)
-		if s.out > 0 && (p.current().RowBytes == 0 || 4*s.shuffleBytes >= p.current().Size.Outputs) {
-			return float64(s.shuffleBytes) / float64(s.out)
-		}
-	}
-	return p.current().RowBytes
+func (j *job) mapTasksOfPass() int {
+	from, to := j.splitsOf(0)
+	return to - from
 }
 
-// passInput returns what decides the pass after the current one; ok is false if there is no sample yet.
-func (c *Core) passInput(j *job) (in layout.PassInput, ok bool) {
+// passInput returns what decides the pass after the current one; ok is false if there is no sample yet. overflowed is
+// nil if the current pass is finished.
+func (c *Core) passInput(j *job, overflowed *layout.Room) (in layout.PassInput, ok bool) {
 	p := j.Passes
-	in = layout.PassInput{Conf: &j.Conf, Sample: p.Sample, Room: c.room(j),
-		RowBytes: cmp.Or(j.measuredRowBytes(), float64(p.Outputs.Value)/float64(max(j.rowsOfInput(), 1)))}
-	if p.Input != nil {
-		return in, true
+	list := slices.Clone(p.List)
+	last := &list[len(list)-1]
+	last.Overflowed = overflowed
+	planned := float64(p.Outputs.Value) / float64(max(j.rowsOfInput(), 1))
+	in = layout.PassInput{Conf: &j.Conf, From: last.To, Continues: last.Cuts, Room: c.room(j),
+		RowBytes: cmp.Or(j.measuredRowBytes(overflowed != nil), planned)}
+	if overflowed != nil || last.IsEmpty() {
+		in.From, in.Continues = last.From, last.Continues
 	}
-	in.Sample, ok = j.drawnSample()
-	return in, ok
+	if in.Sample, ok = j.sampleAfterPass(overflowed != nil); !ok {
+		return in, false
+	}
+	for i := range list {
+		if o := &list[i]; o.Overflowed != nil && in.From.Compare(&o.To) < 0 { // later rows may be smaller
+			in.Overflowed(&o.Pass, *o.Overflowed)
+		}
+	}
+	passesLeft, written := j.spentBy(list)
+	in.PassesLeft, in.Unwritten = passesLeft, max(p.Outputs.Value-written, 0)
+	return in, true
+}
+
+// spentBy returns how many passes can follow some within layout.MaxReads, and the bytes of the map outputs of those
+// that are finished. The job must have its sample. A pass that skips row groups counts only in part.
+func (j *job) spentBy(list []pass) (passesLeft, written int64) {
+	input := j.Passes.Input
+	if input == nil {
+		input = j.inputOfPass(j.Passes.mapStage())
+	}
+	reads, each := 0.0, 1.0
+	for k := range list {
+		if list[k].Overflowed != nil || list[k].IsEmpty() {
+			reads++
+			continue
+		}
+		s := j.Stages[2*k].sums(false)
+		each = float64(s.bytes+1) / float64(input.Bytes+1)
+		reads += each
+		written += s.shuffleBytes
+	}
+	return max(int64((layout.MaxReads-reads)/each), 1), written
 }
 
 // nextPass returns the pass after the current one. overflowed is nil if that is finished.
 func (c *Core) nextPass(j *job, overflowed *layout.Room) *PassStarted {
-	p, last := j.Passes, *j.Passes.current()
+	last := *j.Passes.current()
 	last.Overflowed = overflowed
-	in, sampled := c.passInput(j)
 	next := j.firstPass(0)
-	if sampled {
-		in.From, in.Continues = last.To, last.Cuts
-		if overflowed != nil {
-			in.From, in.Continues = last.From, last.Continues
-		}
-		for _, o := range append(slices.Clone(p.List[:len(p.List)-1]), last) {
-			if o.Overflowed != nil && in.From.Compare(&o.To) < 0 { // later rows may be smaller
-				in.RowBytes = max(in.RowBytes, in.Sample.RowBytesAfter(&o.Pass, *o.Overflowed))
-			}
-		}
+	if in, sampled := c.passInput(j, overflowed); sampled {
 		next.Pass, next.Size = in.NextPass()
 		if planted.Is(planted.PassLost) && last.Number == 1 && next.Pass.To.Compare(new(j.Conf.Partitioning.End())) < 0 {
 			in.From, in.Continues = next.Pass.To, next.Pass.Cuts
 			next.Pass, next.Size = in.NextPass()
 		}
+		if finer, ok := in.Refining(&next.Pass, next.Size, j.mapTasksOfPass()); ok && !j.hasRefined(&finer) {
+			next.Pass, next.Size = finer, layout.PassSize{Later: next.Size.Outputs + next.Size.Later}
+		}
 	}
-	next.Overflowed = overflowed
+	next.Overflowed, next.RowBytes = overflowed, j.measuredRowBytes(overflowed != nil)
 	j.numberPass(&next.Pass, &last)
 	return next
 }
@@ -269,8 +288,11 @@ func (e *PassStarted) apply(c *Core, j *job, now time.Time) error {
 func (c *Core) endPass(j *job, overflowed *layout.Room, now time.Time) error {
 	p, n := j.Passes, j.Passes.mapStage()
 	p.current().Overflowed = overflowed
-	if sample, ok := j.drawnSample(); ok && p.Input == nil {
-		p.Sample, p.Input = sample, j.inputOfPass(n)
+	if sample, ok := j.sampleAfterPass(overflowed != nil); ok {
+		p.Sample = sample
+		if p.Input == nil {
+			p.Input = j.inputOfPass(n)
+		}
 	}
 	if j.fixedStages() == n+1 { // the next pass begins at an even number
 		j.Stages = append(j.Stages[:n+1], &stage{Kind: model.TaskReduce, Fixed: true})
@@ -297,24 +319,4 @@ func (c *Core) endPass(j *job, overflowed *layout.Room, now time.Time) error {
 	j.fullDisks, j.SizePart = fullDisks{}, sizeParts{}
 	j.lastFailed = ""
 	return nil
-}
-
-// drawnSample returns the sample of the current pass; ok is false unless all of its map tasks have drawn theirs.
-func (j *job) drawnSample() (all layout.Sample, ok bool) {
-	n := j.Passes.mapStage()
-	if j.Passes.current().Samples == 0 || n >= j.fixedStages() {
-		return nil, false
-	}
-	for i := range j.Stages[n].Tasks {
-		r := j.Stages[n].Tasks[i].lastReport()
-		if r == nil {
-			return nil, false
-		}
-		o := &r.Output
-		for _, at := range o.Sample {
-			all = append(all, layout.Sampled{At: at, Rows: float64(o.Rows+o.Elsewhere) / float64(len(o.Sample))})
-		}
-	}
-	all.Sort()
-	return all, true
 }

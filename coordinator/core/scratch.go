@@ -117,7 +117,10 @@ func (c *Core) scratchWarnings(j *job, p *layout.Job) model.Notes {
 		need.ReduceTask = layout.TaskScratch(p.Collected.Value, c.sched.SlotMemory())
 	}
 	passes, w := layout.PlanPasses(p, need.Outputs, need.ReduceTask, c.room(j), c.cfg.OneProcess)
-	if passes == nil {
+	if len(p.Stages) > 0 {
+		w = c.room(j).OnePassWarning(need, c.cfg.OneProcess)
+	}
+	if passes == nil && w == "" {
 		w = need.Warning(c.Executors())
 	}
 	if w != "" {

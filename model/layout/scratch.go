@@ -142,11 +142,7 @@ func (s ScratchNeed) Warning(executors []model.ExecutorStatus) string {
 	if outputs+s.ReduceTask <= free && s.ReduceTask <= roomiest {
 		return ""
 	}
-	need := "about "
-	if s.Outputs.Kind == UpperBound {
-		need = "up to "
-	}
-	need += model.Size(outputs).String()
+	need := about(s.Outputs) + " " + model.Size(outputs).String()
 	if copies > 1 {
 		need += " with their copies"
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan"
@@ -123,6 +125,48 @@ func TestPassesWriteWhatOnePassWrites(t *testing.T) {
 	}
 }
 
+// unequalRows writes six files. One in some rows has the type "video" and a body of some size.
+func unequalRows(t *testing.T, rows, each, size int) string {
+	t.Helper()
+	in, r := t.TempDir(), rand.New(rand.NewPCG(1, 2))
+	for file := range 6 {
+		text := []byte("device_id,seq,type,body\n")
+		for i := range rows / 6 {
+			kind, body := fmt.Sprint("t", r.IntN(4)), make([]byte, 4)
+			if i%each == each/2 {
+				kind, body = "video", make([]byte, size)
+			}
+			for k := range body {
+				body[k] = 'a' + byte(r.IntN(26))
+			}
+			text = fmt.Appendf(text, "%d,%d,%s,%s\n", file, i, kind, body)
+		}
+		if err := os.WriteFile(fmt.Sprintf("%s/%d.csv", in, file), text, 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return in
+}
+
+func TestFewLargeRowsTakeFewPasses(t *testing.T) {
+	testpart.Only(t, "gate")
+	for name, in := range map[string]string{
+		"in the sample":        unequalRows(t, 6000, 33, 20_000),
+		"missed by the sample": unequalRows(t, 120_000, 5000, 200_000),
+	} {
+		spec := model.JobSpec{PartitionBy: []string{"type"}, SplitSize: 1 << 20, Verify: model.VerifyContent}
+		whole := withLimit(t, spec, in, 0)
+		want := receiptOf(t, inStages(t), whole)
+		divided := withLimit(t, spec, in, want.ShuffleBytes/2)
+		if got := receiptOf(t, inStages(t), divided); got.Passes < 2 || got.Passes > 6 {
+			t.Errorf("%s: %d passes with room for half of the rows", name, got.Passes)
+		}
+		if !reflect.DeepEqual(rowsByPartition(t, divided.Out, false), rowsByPartition(t, whole.Out, false)) {
+			t.Errorf("%s: the passes write other rows than one", name)
+		}
+	}
+}
+
 func TestAFusedJobThatWouldSpillTooMuchRunsInPasses(t *testing.T) {
 	in := events(t, 40_000)
 	spec := model.JobSpec{By: []string{"device_id"}, N: 16}
@@ -184,7 +228,7 @@ func TestAJobThatPassesCannotSaveNamesTheSpaceThatItNeeds(t *testing.T) {
 		spec  model.JobSpec
 		limit int64
 	}{
-		"even in 16 passes the job needs about ":                      {model.JobSpec{N: 64}, 60 << 10},
+		"over 100 times, so it needs about ":                          {model.JobSpec{N: 64}, 8 << 10},
 		"one partition needs about ":                                  {model.JobSpec{ShuffleRows: "1", N: 2}, 600 << 10},
 		"more scratch space than its limit of 600 KiB, and cannot be": {model.JobSpec{ShuffleRows: "1", N: 1}, 600 << 10},
 	} {

@@ -30,6 +30,7 @@ type Source struct {
 	threads int
 	pickers parallel.Spares[picker]
 	sample  sample
+	sampled int64 // model.MapOutput.SampledRows
 	next    int64 // model.Position.Row of the next row of Source
 	// bytes is the size of the row groups that were read, and unseenBytes that of those without a row of the pass.
 	bytes, unseenBytes int64
@@ -98,7 +99,11 @@ func (s *Source) loadSome(ctx context.Context, want input.Want) (groups []*input
 func (s *Source) pick(ctx context.Context, groups []*input.RowGroup) (kept []*input.RowGroup, err error) {
 	results := make([]picked, len(groups))
 	for i, g := range groups {
-		results[i] = picked{first: s.next, threshold: s.sample.threshold(g.Rows)}
+		candidates := g.Rows
+		if s.conf.Pass.RefinesSample() { // there may be only a few
+			candidates = 0
+		}
+		results[i] = picked{first: s.next, threshold: s.sample.threshold(candidates), sample: sample{size: s.sample.size}}
 		s.next += g.Rows
 	}
 	err = parallel.Each(ctx, s.threads, len(groups), func(i int) error {
@@ -114,7 +119,8 @@ func (s *Source) pick(ctx context.Context, groups []*input.RowGroup) (kept []*in
 	}
 	for i, g := range groups {
 		rows := results[i].rows
-		s.sample.add(results[i].drawn)
+		s.sample.add(results[i].sample.drawn...)
+		s.sampled += results[i].sampled
 		s.elsewhere += g.Rows - int64(len(rows))
 		s.bytes += g.Bytes
 		switch int64(len(rows)) {
@@ -142,5 +148,5 @@ func (s *Source) AddTo(out *model.MapOutput) {
 	out.Elsewhere = s.elsewhere + s.skipped.Load()
 	out.InRows += out.Elsewhere
 	out.InBytes += s.unseenBytes
-	out.Sample = s.sample.positions()
+	out.Sample, out.SampledRows = s.sample.positions(), s.sampled
 }

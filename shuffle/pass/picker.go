@@ -59,13 +59,17 @@ type picked struct {
 	first     int64  // model.Position.Row of its first row
 	threshold uint64 // rows with a lower lot are drawn
 	rows      []uint32
-	drawn     []drawn
+	sample    sample
+	sampled   int64 // the rows before model.Pass.SampleTo
 }
 
 func newPicker(conf *model.JobConf, in *schema.Schema, split int) (p *picker, err error) {
 	pass := conf.Pass
-	p = &picker{pass: pass, split: split,
-		from: bound{&pass.From, string(pass.From.Path)}, to: bound{&pass.To, string(pass.To.Path)}}
+	to := &pass.To
+	if pass.RefinesSample() {
+		to = &pass.SampleTo
+	}
+	p = &picker{pass: pass, split: split, from: bound{&pass.From, string(pass.From.Path)}, to: bound{to, string(to.Path)}}
 	if p.locator, err = partition.NewLocator(conf.Partitioning, in); err != nil {
 		return nil, err
 	}
@@ -107,15 +111,36 @@ func (p *picker) pick(ctx context.Context, g *input.RowGroup, out *picked) (err 
 			return err
 		}
 		p.first, p.hasKeys = out.first+at, false
-		out.rows = p.appendKept(out.rows, buckets, uint32(at))
-		for row := 0; out.threshold > 0 && row < len(buckets); row++ {
-			if lot := lotOf(p.split, p.first+int64(row)); lot < out.threshold {
-				out.drawn = append(out.drawn, drawn{lot, p.position(row, buckets[row])})
-			}
-		}
+		p.pickBatch(buckets, uint32(at), out)
 		at += int64(len(buckets))
 	}
 	return nil
+}
+
+// pickBatch adds the current batch to the result. first is the index of its first row.
+func (p *picker) pickBatch(buckets []uint32, first uint32, out *picked) {
+	if p.pass.RefinesSample() {
+		rows := p.appendWithin(nil, buckets, 0)
+		out.sampled += int64(len(rows))
+		for _, row := range rows {
+			p.draw(int(row), buckets[row], out)
+		}
+		return
+	}
+	if !p.pass.IsEmpty() {
+		out.rows = p.appendWithin(out.rows, buckets, first)
+	}
+	for row := 0; out.threshold > 0 && row < len(buckets); row++ {
+		p.draw(row, buckets[row], out)
+	}
+}
+
+// draw adds a row of the batch to the sample if its lot is low enough.
+func (p *picker) draw(row int, bucket uint32, out *picked) {
+	if lot := lotOf(p.split, p.first+int64(row)); lot < out.threshold {
+		out.sample.add(drawn{lot, p.position(row, bucket)})
+		out.threshold = cmp.Or(out.sample.full, out.threshold)
+	}
 }
 
 // read decodes the batch that begins at a row, and returns its buckets.
@@ -143,11 +168,8 @@ func (p *picker) read(g *input.RowGroup, at int64) (buckets []uint32, err error)
 	return buckets, err
 }
 
-// appendKept appends the rows of the batch that belong to the pass. first is the index of its first row.
-func (p *picker) appendKept(rows, buckets []uint32, first uint32) []uint32 {
-	if p.pass.IsEmpty() {
-		return rows
-	}
+// appendWithin appends the rows of the batch that are between the bounds. first is the index of its first row.
+func (p *picker) appendWithin(rows, buckets []uint32, first uint32) []uint32 {
 	from, to := p.from.Bucket, p.to.Bucket
 	for row, bucket := range buckets {
 		outside := bucket < from || bucket > to

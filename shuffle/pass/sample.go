@@ -43,7 +43,7 @@ func (s *sample) threshold(rows int64) uint64 {
 	return min(limit, cmp.Or(s.full, limit))
 }
 
-func (s *sample) add(rows []drawn) {
+func (s *sample) add(rows ...drawn) {
 	if s.drawn = append(s.drawn, rows...); len(s.drawn) > 2*s.size {
 		s.trim()
 	}

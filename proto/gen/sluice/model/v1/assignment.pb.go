@@ -1386,7 +1386,9 @@ type Pass struct {
 	// {task} in the file names of its first reduce task.
 	FirstPart int64 `protobuf:"varint,8,opt,name=first_part,json=firstPart" json:"first_part,omitempty"`
 	// The number of reduce tasks of all earlier passes.
-	FirstTask     int64 `protobuf:"varint,9,opt,name=first_task,json=firstTask" json:"first_task,omitempty"`
+	FirstTask int64 `protobuf:"varint,9,opt,name=first_task,json=firstTask" json:"first_task,omitempty"`
+	// If it is not zero, the pass is empty, and draws its sample only from the rows between from and this position.
+	SampleTo      *Position `protobuf:"bytes,10,opt,name=sample_to,json=sampleTo" json:"sample_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1482,6 +1484,13 @@ func (x *Pass) GetFirstTask() int64 {
 		return x.FirstTask
 	}
 	return 0
+}
+
+func (x *Pass) GetSampleTo() *Position {
+	if x != nil {
+		return x.SampleTo
+	}
+	return nil
 }
 
 // CopiedColumn is a column whose cells are written as they were read, although the job needs its values.
@@ -2133,7 +2142,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\fordered_keys\x18\x87\x17 \x03(\tR\vorderedKeys\x12C\n" +
 	"\x0eout_encryption\x18\x8a\x01 \x03(\v2\x1b.sluice.model.v1.EncryptionR\routEncryption\x127\n" +
 	"\tkept_keys\x18\x98\v \x01(\v2\x19.sluice.model.v1.KeptKeysR\bkeptKeys\x12*\n" +
-	"\x04pass\x18\xde\x16 \x01(\v2\x15.sluice.model.v1.PassR\x04passJ\x04\b\x0f\x10\x16J\x04\bP\x10QJ\x06\b\xb8\x03\x10\xb9\x03\"\x98\x02\n" +
+	"\x04pass\x18\xde\x16 \x01(\v2\x15.sluice.model.v1.PassR\x04passJ\x04\b\x0f\x10\x16J\x04\bP\x10QJ\x06\b\xb8\x03\x10\xb9\x03\"\xd0\x02\n" +
 	"\x04Pass\x12-\n" +
 	"\x04from\x18\x01 \x01(\v2\x19.sluice.model.v1.PositionR\x04from\x12)\n" +
 	"\x02to\x18\x02 \x01(\v2\x19.sluice.model.v1.PositionR\x02to\x12\x14\n" +
@@ -2145,7 +2154,9 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"first_part\x18\b \x01(\x03R\tfirstPart\x12\x1d\n" +
 	"\n" +
-	"first_task\x18\t \x01(\x03R\tfirstTask\"S\n" +
+	"first_task\x18\t \x01(\x03R\tfirstTask\x126\n" +
+	"\tsample_to\x18\n" +
+	" \x01(\v2\x19.sluice.model.v1.PositionR\bsampleTo\"S\n" +
 	"\fCopiedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"(\n" +
@@ -2266,16 +2277,17 @@ var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	9,  // 30: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
 	31, // 31: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
 	31, // 32: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
-	32, // 33: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	8,  // 34: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	21, // 35: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 36: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	33, // 37: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	31, // 33: sluice.model.v1.Pass.sample_to:type_name -> sluice.model.v1.Position
+	32, // 34: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	8,  // 35: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	21, // 36: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 37: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	33, // 38: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }

@@ -2390,7 +2390,9 @@ type MapOutput struct {
 	// The rows of in_rows that belong to other passes.
 	Elsewhere int64 `protobuf:"varint,2910,opt,name=elsewhere" json:"elsewhere,omitempty"`
 	// Positions that are drawn evenly from the rows of all passes.
-	Sample        []*Position `protobuf:"bytes,2911,rep,name=sample" json:"sample,omitempty"`
+	Sample []*Position `protobuf:"bytes,2911,rep,name=sample" json:"sample,omitempty"`
+	// The number of rows from which sample is drawn, if the pass has a sample_to.
+	SampledRows   int64 `protobuf:"varint,2912,opt,name=sampled_rows,json=sampledRows" json:"sampled_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2591,6 +2593,13 @@ func (x *MapOutput) GetSample() []*Position {
 		return x.Sample
 	}
 	return nil
+}
+
+func (x *MapOutput) GetSampledRows() int64 {
+	if x != nil {
+		return x.SampledRows
+	}
+	return 0
 }
 
 // Position is the place of a row in the output of a shuffle.
@@ -3665,7 +3674,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12\x17\n" +
 	"\x06values\x18\xe8\x01 \x01(\tR\x06values\x12\x1d\n" +
-	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\xae\a\n" +
+	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\xd2\a\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x17\n" +
@@ -3694,7 +3703,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04keys\x18\xcc\b \x03(\v2\x1a.sluice.model.v1.KeySampleR\x04keys\x12\x1d\n" +
 	"\tcorrected\x18\x9c\x13 \x01(\x03R\tcorrected\x12\x1d\n" +
 	"\telsewhere\x18\xde\x16 \x01(\x03R\telsewhere\x122\n" +
-	"\x06sample\x18\xdf\x16 \x03(\v2\x19.sluice.model.v1.PositionR\x06sample\"p\n" +
+	"\x06sample\x18\xdf\x16 \x03(\v2\x19.sluice.model.v1.PositionR\x06sample\x12\"\n" +
+	"\fsampled_rows\x18\xe0\x16 \x01(\x03R\vsampledRows\"p\n" +
 	"\bPosition\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\fR\x04path\x12\x10\n" +
