@@ -42,7 +42,7 @@ func TestPassesEqualOnePass(t *testing.T) {
 			j := drawPassJob(t, seed, warehouse)
 			place := []string{"--execution", "staged", "--threads", oneOf(j.r, "1", "2"), "--temp-dir", t.TempDir()}
 			if j.longKeys {
-				place = append(place, "--memory-limit", "64MiB")
+				place = append(place, "--memory-limit", "128MiB")
 			}
 			onCluster := j.r.IntN(2) == 0
 			if onCluster {
@@ -61,9 +61,9 @@ func TestPassesEqualOnePass(t *testing.T) {
 			if one.Passes != 0 || several.Passes < 2 {
 				t.Fatalf("the receipts state %d and %d passes, want none and several", one.Passes, several.Passes)
 			}
-			// A coordinator that compares the keys alone has enough memory for them.
-			if j.longKeys && (!onCluster || j.output != "iceberg") && (one.readsKeysAgain() || !several.readsKeysAgain()) {
-				t.Errorf("the notes are %q and %q, want only the second to read the keys again", one.Notes, several.Notes)
+			limitsKeys := j.longKeys && slices.Contains(place, "--max-scratch") // a cluster keeps them next to the output
+			if one.readsKeysAgain() || several.readsKeysAgain() != limitsKeys {
+				t.Errorf("the notes on keys are wrong: %q after one pass, %q after several", one.Notes, several.Notes)
 			}
 			if !reflect.DeepEqual(one.passCounts, several.passCounts) {
 				t.Errorf("the receipt of %d passes has %+v, want %+v", several.Passes, several.passCounts, one.passCounts)
@@ -84,9 +84,9 @@ func TestPlansSayWhereScratchIsShort(t *testing.T) {
 	needDuckDB(t)
 	dir := t.TempDir()
 	in := filepath.Join(dir, "in.parquet")
-	writeParquet(t, in, "SELECT i AS id, hash(i) AS n FROM range(1500000) t(i)")
+	writeParquet(t, in, "SELECT i AS id, hash(i) AS n FROM range(2500000) t(i)")
 	for want, job := range map[string][]string{
-		"the keys of the rows are read": {"repartition", in, "--unique-by", "id", "--memory-limit", "64MiB", "--dry-run"},
+		"the keys of the rows are read": {"repartition", in, "--unique-by", "id", "--memory-limit", "128MiB", "--dry-run"},
 		"a query cannot run in passes": {"plan", "query", "select id, count(*) as c from t group by id", "--input", "t=" + in,
 			"--by", "id", "-n", "4"},
 	} {

@@ -99,7 +99,7 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 		target: oneOf[int64](r, 64<<10, 64<<10, 512<<20), output: "directory"}
 	sizes := oneOf(r, equalRows, equalRows, growingRows, fewLargeRows, fewLargeRows)
 	j.scale, j.longKeys = 1, r.IntN(8) == 0 && kind.kind != "random order"
-	if r.IntN(16) == 0 || j.longKeys {
+	if r.IntN(12) == 0 && !j.longKeys {
 		j.scale, sizes = largeScale, equalRows
 		j.target = 512 << 10
 	}
@@ -123,7 +123,11 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 	flags += oneOf(r, "", "", "", " --where item~>~1000", " --where number~is~not~null~or~id~>~2000", " --verify content",
 		" --compression zstd")
 
-	j.writeInput(t, passRows(r, sizes, j.scale))
+	rows := passRows(r, sizes, j.scale)
+	if j.longKeys { // they have 60 to 90 MB, which take little room in files and in the shuffle
+		rows = "SELECT *, repeat('k', 10000) || item AS long_key FROM (" + rows + ")"
+	}
+	j.writeInput(t, rows)
 	if kind.kind != "random order" {
 		flags += j.drawOutput(t, flags)
 	}
@@ -165,8 +169,7 @@ func passRows(r *rand.Rand, sizes rowSizes, scale int) string {
 		tag, at = ifLarge("'large'", tag), ifLarge("TIMESTAMP '2024-02-02'", at)
 	}
 	return fmt.Sprintf(`SELECT i AS id, i - %s * %s AS item, %s AS number, %s AS text, %s AS tag, %s AS day, %s AS "at",
-		false AS stored, array_to_string([sha256(key || '/' || n) FOR n IN range(%s)], 'x') AS noise
-		FROM (SELECT i, i - %[1]s * %[2]s AS key FROM range(%[9]d) t(i))`,
+		false AS stored, array_to_string([sha256(i || '/' || n) FOR n IN range(%s)], 'x') AS noise FROM range(%d) t(i)`,
 		draw(2), draw(3000), number, text, tag, draw(2), at, hashes, scale*(6000+r.IntN(3000)))
 }
 
@@ -223,7 +226,7 @@ func (j *passJob) drawOutput(t *testing.T, before string) string {
 		" --mode overwrite", " --mode upsert --unique-by item", " --mode append --unique-by item",
 		fmt.Sprint(" --max-rows-per-file ", j.scale*150))
 	if j.longKeys {
-		flags = " --unique-by item,noise" + oneOf(j.r, "", " --newest-by id", " --mode upsert", " --mode append",
+		flags = " --unique-by long_key" + oneOf(j.r, "", " --newest-by id", " --mode upsert", " --mode append",
 			" --mode upsert --newest-by number")
 	}
 	if strings.Contains(flags, "--mode") {
