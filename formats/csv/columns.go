@@ -15,7 +15,7 @@ import (
 type direct struct {
 	*block
 	columns []*textcolumn.Column // for each column of the schema; nil: the column's builder converts the values
-	single  []*arrow.Schema      // the schema of each column alone
+	single  []*arrow.Schema      // the schema of each column alone; nil until it is needed
 }
 
 // hasBlocks reports whether block.cut finds the fields of the dialect.
@@ -30,7 +30,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 	if len(to.Leaves) != len(r.columns) || !s.hasBlocks() {
 		return false
 	}
-	d := &direct{}
+	d := &direct{single: make([]*arrow.Schema, len(r.columns))}
 	for i := range r.columns {
 		c := &r.columns[i]
 		leaf := to.Leaves[i].Leaf
@@ -49,7 +49,6 @@ func (r *Reader) prepare(to record.Columns) bool {
 			}
 		}
 		d.columns = append(d.columns, column)
-		d.single = append(d.single, arrow.NewSchema([]arrow.Field{c.Field}, nil))
 	}
 	d.block = newBlock()
 	d.oneLine = s.OneLine
@@ -177,6 +176,9 @@ func (r *Reader) flushColumn(to record.Columns, c int, complete bool) bool {
 	defer a.Release()
 	if !complete {
 		return false
+	}
+	if r.direct.single[c] == nil {
+		r.direct.single[c] = arrow.NewSchema([]arrow.Field{r.columns[c].Field}, nil)
 	}
 	rec := array.NewRecordBatch(r.direct.single[c], []arrow.Array{a}, int64(a.Len()))
 	defer rec.Release()

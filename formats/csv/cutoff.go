@@ -8,11 +8,11 @@ import "bytes"
 // The quote begins a quoted text if the earlier records are regular and one of them needs its quotes. If none needs
 // them, the lines of rest decide: if most of them look like records, they are not part of one quoted text.
 func (d *division) isCutOff(rest []byte) bool {
-	d.computeScore()
+	d.countFields()
 	if len(d.records) == 0 || !d.regular() {
 		return false
 	}
-	return d.quotesMatter() || !d.isTable(rest)
+	return !d.isTable(rest) || d.quotesMatter()
 }
 
 // isTable reports whether most lines have the fields of the records, with quotes as text. The first line is the one

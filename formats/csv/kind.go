@@ -71,12 +71,8 @@ func kindOf(b []byte) kind {
 	default:
 		return kindTime
 	}
-	if len(b) <= len("0000-00-00 00:00:00") {
-		var t textinfer.Texts
-		t.Add(b, nil)
-		if len(t.NullWords()) > 0 {
-			return kindNone
-		}
+	if textinfer.MeansNull(string(b)) {
+		return kindNone
 	}
 	if !bytes.ContainsAny(b, "0123456789") {
 		if bytes.IndexByte(b, '@') > 0 && forms[3].pattern().Match(b) {

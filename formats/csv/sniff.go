@@ -176,7 +176,8 @@ type division struct {
 	problems  int
 	open      bool    // a quote is never closed
 	fields    int     // the most frequent number of fields
-	score     float64 // how much it looks like a table
+	score     float64 // how much it looks like a table; see rate
+	pattern   float64 // the part of the score that follows from the numbers of fields
 	firstFits bool    // the first record has as many fields as the others
 
 	cells *[]cell // of all records
@@ -245,7 +246,7 @@ func (l *layout) divide(b []byte, whole bool) *division {
 		b = b[n:]
 		line += lines
 	}
-	d.computeScore()
+	d.countFields()
 	return d
 }
 
@@ -268,17 +269,17 @@ func (d *division) addCells(fields []field, size, records int) []cell {
 	return slices.Clip(cells[first:])
 }
 
-// computeScore sets fields, firstFits and score from the records.
-func (d *division) computeScore() {
+// countFields sets fields, firstFits and pattern from the records.
+func (d *division) countFields() {
 	counts := map[int]int{}
-	used := 0
+	first := 0 // the fields of the first record
 	for _, r := range d.records {
 		if r.isEvidence() {
 			counts[len(r.cells)]++
-			used++
+			first = cmp.Or(first, len(r.cells))
 		}
 	}
-	if used == 0 {
+	if len(counts) == 0 {
 		return
 	}
 	pattern := 0.0
@@ -289,14 +290,16 @@ func (d *division) computeScore() {
 			d.fields = n
 		}
 	}
+	d.pattern = pattern / float64(len(counts))
+	d.firstFits = first == d.fields || (first < d.fields && d.isPadding(first))
+}
+
+// rate sets the score and returns d. It looks at every cell, so only divisions that are compared get one.
+func (d *division) rate() *division {
 	good, cells := 0.0, 0
-	for i, r := range d.records {
+	for _, r := range d.records {
 		if !r.isEvidence() {
 			continue
-		}
-		if i == 0 || cells == 0 {
-			padded := len(r.cells) < d.fields && d.isPadding(len(r.cells))
-			d.firstFits = len(r.cells) == d.fields || padded
 		}
 		others := make([]byte, 0, len(partingBytes))
 		for _, x := range []byte(partingBytes) {
@@ -309,11 +312,12 @@ func (d *division) computeScore() {
 			cells++
 		}
 	}
-	d.score = pattern / float64(len(counts)) * (good/float64(cells) + 0.01)
+	d.score = d.pattern * (good/float64(max(cells, 1)) + 0.01)
 	if d.firstFits {
 		d.score *= 1.5
 	}
 	d.score /= float64(1 + 4*d.problems)
+	return d
 }
 
 // isPadding reports whether all records are empty from field n on.
@@ -420,7 +424,7 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 	if namesTabs {
 		tried = slices.Concat([]byte{'\t'}, lists.Without(delimiters, []byte{'\t'}))
 	}
-	best := now
+	best := now.rate()
 	quoted := now.quote == '"' && now.quotesMatter()
 	for _, x := range tried {
 		if namesTabs && best.delimiter == '\t' && x != '\t' && best.fields > 1 && best.regular() {
@@ -442,7 +446,7 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 			try.delimiter = x
 			try.quote = q[0]
 			try.escape = q[1]
-			d := try.divide(b, whole)
+			d := try.divide(b, whole).rate()
 			if !g.trim && bytes.Contains(b, []byte{x, ' '}) {
 				d = try.withSpaces(b, whole, d)
 			}
@@ -464,7 +468,7 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 			try.quote = cmp.Or(l.quote, '"')
 			try.escape = '\\'
 			try.bareEscapes = true
-			if d := try.divide(b, whole); d.consistent() && d.better(best) {
+			if d := try.divide(b, whole); d.consistent() && d.rate().better(best) {
 				best = d
 			}
 		}

@@ -156,6 +156,6 @@ func (l layout) withSpaces(b []byte, whole bool, d *division) *division {
 	if l.trim == trimBoth {
 		spaced = l.divide(b, whole)
 	}
-	spaced.score = max(d.score*1.01, spaced.score/2) // sentences have such commas too
+	spaced.score = max(d.score*1.01, spaced.rate().score/2) // sentences have such commas too
 	return spaced
 }

@@ -113,6 +113,7 @@ type Result struct {
 	// a file's, from 1, by the name of the file.
 	Dialects []model.Dialect
 	Dialect  map[string]int
+	dialects map[string]int // the same numbers, by the text of the dialect
 	// Converted are the columns of which some file has values that are not in the standard form.
 	Converted map[string]bool
 	// Spelled has an entry for each column of CSV files.
@@ -167,15 +168,18 @@ func (r *Result) AddDialect(file string, d model.Dialect) {
 	if reflect.DeepEqual(d, model.Dialect{}) {
 		return
 	}
-	i := slices.IndexFunc(r.Dialects, func(o model.Dialect) bool { return reflect.DeepEqual(o, d) })
-	if i < 0 {
-		i = len(r.Dialects)
+	if len(r.Dialects) == 0 {
+		r.dialects = map[string]int{}
+	}
+	key := fmt.Sprintf("%#v", d) // each of thousands of files can have other forms of its columns
+	if r.dialects[key] == 0 {
 		r.Dialects = append(r.Dialects, d)
+		r.dialects[key] = len(r.Dialects)
 	}
 	if r.Dialect == nil {
 		r.Dialect = map[string]int{}
 	}
-	r.Dialect[file] = i + 1
+	r.Dialect[file] = r.dialects[key]
 }
 
 // AddHeader adds a file to Headers.
