@@ -2,11 +2,13 @@ package plan
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -97,5 +99,51 @@ func TestTypesOfTooManyColumnsAreRefused(t *testing.T) {
 	}
 	if _, err := look(t, spec); err == nil || !strings.Contains(err.Error(), "more than the limit") {
 		t.Errorf("the error is %v, want one with the limit of columns", err)
+	}
+}
+
+// Pieces that are planned by the size of the text alone would be too small for row groups if it compresses well.
+func TestPiecesOfAConversionFollowASample(t *testing.T) {
+	testpart.Only(t, "gate")
+	random := rand.New(rand.NewPCG(1, 2))
+	var few, noise strings.Builder
+	for range 12_000 {
+		fmt.Fprintf(&few, "%s%d\n", strings.Repeat("a text in many rows ", 6), random.IntN(5))
+		for range 8 {
+			fmt.Fprintf(&noise, "x%016x", random.Uint64())
+		}
+		noise.WriteByte('\n')
+	}
+	for _, c := range []struct {
+		name, rows, where string
+		files             int
+		growth            int64
+	}{
+		{name: "few texts", rows: few.String(), files: 60, growth: 4},
+		{name: "noise", rows: noise.String(), files: 60, growth: 1},
+		{name: "one piece", rows: few.String(), files: 2, growth: 1},
+		{name: "a filter", rows: few.String(), where: "note = 'x'", files: 60, growth: 1},
+	} {
+		in := t.TempDir()
+		first := filepath.Join(in, "0.csv")
+		write(t, first, "note\n"+c.rows)
+		for i := 1; i < c.files; i++ {
+			if err := os.Link(first, filepath.Join(in, fmt.Sprint(i, ".csv"))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 1, Where: c.where,
+			TextOptions: model.TextOptions{CSVHeader: true}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		j, err := s.Tasks("j", "u", 1, model.ExecutionFused)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := c.growth * j.Conf.PieceRows
+		if got := s.MeasurePieces(t.Context(), j, 2).Conf.PieceRows; got != want {
+			t.Errorf("%s: pieces of %d rows instead of %d, planned were %d", c.name, got, want, j.Conf.PieceRows)
+		}
 	}
 }

@@ -132,7 +132,7 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 	}
 	j, err = s.ChooseLevels(ctx, j)
 	if err == nil {
-		j, err = s.JoinColumns(j)
+		j, err = s.JoinColumns(s.MeasurePieces(ctx, j, m.Threads))
 	}
 	if err == nil {
 		j, err = s.WithLeastMemory(j)

@@ -24,12 +24,17 @@ const maxSearchedBytes = 5 << 18
 // tried. The difference is three times the error of a sketch.
 const maxCodedShare = 0.86
 
+// recodedShare is how many times the saved bytes the existing dictionary and its codes may take. They are made again
+// when more pages get codes, which is not worth a few pages after a dictionary that was nearly full.
+const recodedShare = 50
+
 // forecast estimates from sketches what a dictionary would save in the first pages of a chunk.
 type forecast struct {
 	all             page.Sketch
 	entries, values int64
 	entryBytes      int64 // before compression
 	stored, coded   int64 // the size of the pages now, and with the dictionary
+	recoded         int64 // the size of the dictionary and the codes that the chunk has already
 	// saved is the greatest gain so far, and pages the number of first pages with which it is reached.
 	saved int64
 	pages int
@@ -39,6 +44,9 @@ type forecast struct {
 // add adds page i of the chunk, if it has a sketch. It returns false if the dictionary is full.
 func (f *forecast) add(i int, p *Page) bool {
 	present, size := int64(p.Levels-p.Nulls), int64(f.ratio*float64(len(p.Bytes)))
+	if p.Dictionary || p.hasCodes() {
+		f.recoded += size
+	}
 	if p.Sketch == nil || present == 0 {
 		return true
 	}
@@ -63,7 +71,7 @@ func (f *forecast) add(i int, p *Page) bool {
 	runs := min(max(int64(p.Sketch.Runs), distinct), present)
 	f.coded += codes + min(2*size*added/max(runs+(present-runs)/16+distinct, 1), addedBytes)
 	saved := f.stored - f.coded - dictionaryOverhead
-	if saved > f.saved && float64(f.coded) <= maxCodedShare*float64(f.stored) {
+	if saved > max(f.saved, f.recoded/recodedShare) && float64(f.coded) <= maxCodedShare*float64(f.stored) {
 		f.saved, f.pages = saved, i+1
 	}
 	return true

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"pgregory.net/rapid"
 
@@ -93,6 +94,21 @@ func TestReviseCorrectsTheFirstDecisions(t *testing.T) {
 			if err := diff(got, v); err != nil {
 				t.Errorf("%s: %v", c.name, err)
 			}
+		}
+	}
+}
+
+// To give codes to further pages, Revise makes the dictionary and all codes again.
+func TestFewPagesAreNotWorthNewCodes(t *testing.T) {
+	ids := vectorOf(leafNamed(t, "required.int64"), 1000, func(row int) []byte { return noiseOf(row, 8) })
+	sketch := page.SketchOf(8, ids.Values.Data)
+	for codedBytes, want := range map[int]int{10_000: 3, 1_000_000: 0} {
+		f := forecast{ratio: 1}
+		f.add(0, &Page{Dictionary: true, Levels: 1000, Uncompressed: 8000, Bytes: make([]byte, 8000), Sketch: sketch})
+		f.add(1, &Page{Encoding: parquet.Encodings.RLEDict, Levels: codedBytes, Bytes: make([]byte, codedBytes)})
+		f.add(2, &Page{Levels: 1000, Uncompressed: 8000, Bytes: make([]byte, 8000), Sketch: sketch})
+		if f.pages != want {
+			t.Errorf("after %d bytes of codes, %d pages get codes instead of %d", codedBytes, f.pages, want)
 		}
 	}
 }

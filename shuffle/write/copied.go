@@ -24,8 +24,8 @@ import (
 func copiesPages(c *model.JobConf) bool {
 	p := &c.Partitioning
 	oneNumber := p.Kind == model.PartitionNone || (p.Kind == model.PartitionRoundRobin && p.N == 1)
-	copiesGroups := c.Verbatim && (p.Kind == model.PartitionNone || p.RowGroups) // see maybePure
-	onePartition := oneNumber && len(p.PartitionBy)+len(p.Fields) == 0 && !c.RecordInput() && !copiesGroups
+	copiesGroups := c.Verbatim && (p.Kind == model.PartitionNone || p.RowGroups) && !c.RecordInput() // see maybePure
+	onePartition := oneNumber && len(p.PartitionBy)+len(p.Fields) == 0 && !copiesGroups
 	return (p.InPlace() || onePartition) && len(c.SortBy)+len(p.Curves) == 0 && !c.RecordOutput()
 }
 
@@ -40,7 +40,7 @@ func (m *mapper) enableCopying() {
 		isCategory := slices.ContainsFunc(m.Conf.Categories, func(c model.Category) bool {
 			return slices.Equal(l.Column().ColumnPath(), c.Path)
 		})
-		if !isCategory { // the sink gives categories a dictionary
+		if !isCategory && !m.Conf.RecordInput() { // the sink gives categories a dictionary, and records have no pages
 			l.copyRules = l.CopyRules()
 		}
 	}
