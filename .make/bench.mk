@@ -18,11 +18,11 @@ bench: build bench/.venv/.installed $(DAFT) ## Compare speed and memory with oth
 	bench/.venv/bin/python bench/run.py $(call bench-flags,ROWS FILES PAIRS CODEC THREADS PEERS WORK) $(SCENARIO) $(ARGS)
 
 .PHONY: bench-shuffles bench-readers bench-drawn bench-verbs bench-cores bench-copies bench-page
-bench-shuffles: build bench/.venv/.installed ## Compare 16 shuffles of about 1 GB that are drawn from SEED (1) with DuckDB and Polars
+bench-shuffles: build bench/.venv/.installed ## Compare 16 shuffles of about 1 GB that are drawn from SEED (1) with DuckDB, Polars and chDB
 	bench/.venv/bin/python bench/shuffles.py --sluice $(BIN)/sluice --seed $(SEED) $(call bench-flags,PAIRS PEERS WORK) $(ARGS)
 bench-readers: build bench/.venv/.installed ## Check how fast DuckDB and Polars scan the compacted tables of SEED (1), against BENCH_PEERS=commit:REVISION
 	bench/.venv/bin/python bench/readlimit.py --sluice $(BIN)/sluice --seed $(SEED) $(call bench-flags,PAIRS PEERS WORK) $(ARGS)
-bench-drawn: build tool-duckdb bench/.venv/.installed ## Compare 40 jobs that are drawn from SEED (1) with DuckDB and Polars
+bench-drawn: build tool-duckdb bench/.venv/.installed ## Compare 40 jobs that are drawn from SEED (1) with DuckDB, Polars and chDB
 	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/drawn.py --sluice $(BIN)/sluice --seed $(SEED) \
 	  $(call bench-flags,PAIRS THREADS PEERS WORK) $(ARGS)
 bench-verbs: build tool-duckdb bench/.venv/.installed ## Compare each command and each Python function with its peer, on 1,000 rows and on 1 GB

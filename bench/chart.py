@@ -20,9 +20,9 @@ def draw(bars: list[Bar], cores: int) -> str:
     lines = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {bottom + 25}" width="{WIDTH}" '
         'font-family="sans-serif" font-size="13">',
-        "<title>Speed of Sluice relative to the faster peer; the figures are from docs/benchmarks.md</title>",
+        "<title>Speed of Sluice relative to the fastest peer; the figures are from bench/RESULTS.md</title>",
         f'<rect width="{WIDTH}" height="{bottom + 25}" fill="#fff"/>',
-        '<text x="10" y="20" font-weight="bold">Drawn shuffles: times as fast as the faster of DuckDB and Polars, '
+        '<text x="10" y="20" font-weight="bold">Drawn shuffles: times as fast as the fastest peer, '
         f'on {cores} cores</text>',
     ]
     for i, bar in enumerate(sorted(bars, key=lambda bar: -bar.ratio)):

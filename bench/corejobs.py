@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from everyday import duckdb_call, polars_call, sluice_call
+from everyday import chdb_sort, duckdb_call, polars_call, sluice_call
 from measure import Call, Program
 
 # Sluice and DuckDB find the dates in CSV by themselves. Polars is told, so that it needs no larger sample.
@@ -91,4 +91,6 @@ def calls(name: str) -> dict[str, Call]:
     if job.partition and name != "frame":
         # With many small files or many partitions, this is faster than streaming.
         found["Polars, in memory"] = polars_call(f"{frame}.collect().rechunk().lazy(){sink}")
+    if job.order:
+        found["chDB"] = chdb_sort(files, job.order, path, job.codec)
     return found

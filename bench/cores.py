@@ -1,7 +1,7 @@
-"""Compares everyday jobs with the faster of DuckDB and Polars, or with other builds, on a number of cores.
+"""Compares everyday jobs with the fastest peer, or with other builds, on a number of cores.
 
-If the machine has these cores, the wall time is measured. Otherwise span.py estimates it. The time of Sluice is that of
-its whole process, and the time of a peer or a DataFrame that of the call.
+If the machine has these cores, the wall time is measured. Otherwise span.py estimates it, for builds only. The time of
+Sluice is that of its whole process, and the time of a peer or a DataFrame that of the call.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Draws 40 jobs from a seed, and compares each with the faster of DuckDB and Polars.
+"""Draws 40 jobs from a seed, and compares each with the fastest peer.
 
 Each job has a table of its own, which is removed afterwards. If you name jobs, their tables stay for a profile.
 """

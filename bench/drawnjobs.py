@@ -12,7 +12,7 @@ from random import Random
 from typing import NamedTuple
 
 from drawntables import KINDS, WRITERS, Column, Table, between, draw_columns
-from everyday import duckdb_call, polars_call
+from everyday import chdb_sort, duckdb_call, polars_call
 from measure import Call
 
 JOBS = 40
@@ -92,6 +92,7 @@ class Planner:
 
     def __init__(self, operation: Operation, columns: list[Column], codec: str) -> None:
         self.suffix, self.format = operation.target, operation.target.removesuffix(".gz")
+        self.columns, self.codec = columns, codec
         self.types = {column.name: KINDS[column.kind].sql for column in columns}
         self.rows, hints = f"'in/*.{operation.source}'", ""
         if operation.source == operation.target == "csv":
@@ -115,6 +116,15 @@ class Planner:
         query, path = f"select {select} from {self.rows} {clause}".strip(), f"out/all.{self.suffix}"
         calls = {"DuckDB": duckdb_call(f"({query}) to '{path}' ({self.copy_options})"), "Polars": self.sink(steps)}
         return Plan(["convert", "in", path, *flags, *self.flags], calls, self.suffix, self.types)
+
+    def sort(self, flags: list[str], order: str, steps: str) -> Plan:
+        """chDB has no null lists or structs, and would write other values in their place."""
+        plan = self.convert(flags, steps, clause=f"order by {order}")
+        calls = plan.calls
+        if not any(KINDS[column.kind].nested and column.nulls for column in self.columns):
+            # Only the values of the first peer are compared, and chDB converts the most types.
+            calls = {"chDB": chdb_sort("in/*.parquet", order, "out/all.parquet", self.codec), **calls}
+        return replace(plan, calls=calls, order=order.replace(" desc", ""))
 
     def where(self, condition: str, expression: str) -> Plan:
         return self.convert(["--where", condition], f".filter({expression})", clause=f"where {condition}")
@@ -162,9 +172,8 @@ def draw_plan(random: Random, name: str, read: list[Column]) -> Plan:
         case "one-row-group" | "csv-split":
             return planner.partition("kind", "kind")
         case "sort-two":
-            plan = planner.convert(["--sort-within", "title,moment desc"], clause="order by title, moment desc",
-                                   steps=".sort('title', 'moment', descending=[False, True])")
-            return replace(plan, order="title, moment")
+            return planner.sort(["--sort-within", "title,moment desc"], "title, moment desc",
+                                ".sort('title', 'moment', descending=[False, True])")
         case "newest":
             return planner.newest()
         case "distinct":

@@ -1,4 +1,4 @@
-"""Compares a list of jobs with the faster of DuckDB and Polars, or with other builds.
+"""Compares a list of jobs with the fastest of DuckDB, Polars and, for sorts, chDB, or with other builds.
 
 The programs of a job run in the current directory, and write to its subdirectory `out`.
 """
@@ -17,12 +17,12 @@ import commits
 import harness
 import span
 from harness import Output, Result
-from measure import Call, Program, Usage, inventory, pin_to_cores, run_program
+from measure import BenchError, Call, Program, Usage, inventory, pin_to_cores, run_program
 
 HERE = Path(__file__).resolve().parent
 PACKAGE = HERE.parent / "python" / "src"
 SLUICE = "Sluice"
-PEERS = ["duckdb", "polars"]
+PEERS = ["duckdb", "polars", "chdb"]
 OUT = Path("out")
 # The most CPU time of a job, relative to another build.
 MAX_CPU_GROWTH = 1.05
@@ -49,13 +49,28 @@ def polars_call(job: str, start: str = "") -> Call:
     return Call(f"{start}import polars as pl", job)
 
 
+def chdb_sort(files: str, order: str, target: str, codec: str) -> Call:
+    """Sorts Parquet files into one."""
+    sql = (f"insert into function file('{target}', Parquet) select * from file('{files}', Parquet) order by {order} "
+           f"settings output_format_parquet_compression_method = '{codec}'")
+    return Call("import chdb, os; c = chdb.connect(':memory:'); "
+                "c.query('set max_threads = {0}, max_parsing_threads = {0}'.format(os.environ['CHDB_THREADS']))",
+                f"c.query({sql!r})")
+
+
 def set_threads(threads: int) -> None:
-    os.environ.update(dict.fromkeys(("GOMAXPROCS", "POLARS_MAX_THREADS", "DUCKDB_THREADS"), str(threads)))
+    os.environ.update(dict.fromkeys(("GOMAXPROCS", "POLARS_MAX_THREADS", "DUCKDB_THREADS", "CHDB_THREADS"), str(threads)))
 
 
 def add_cores(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--threads", "--cores", type=int, default=2, help="threads, and cores, for everyone")
-    parser.add_argument("--estimate", action="store_true", help="also if the machine has the cores")
+    parser.add_argument("--estimate", action="store_true", help="against other builds, also if the machine has the cores")
+
+
+def check_estimate(options: argparse.Namespace) -> None:
+    """An estimate takes the disk for free, and counts threads that spin as busy. Both differ between engines."""
+    if len(options.builds) < 2 or any(map(is_peer, options.peers)):
+        raise BenchError("an estimate of many cores compares only builds of Sluice: give --peers commit:REVISION")
 
 
 def use_cores(options: argparse.Namespace) -> Callable[[Program], Usage]:
@@ -63,6 +78,7 @@ def use_cores(options: argparse.Namespace) -> Callable[[Program], Usage]:
     options.estimate |= options.threads > len(os.sched_getaffinity(0))
     set_threads(options.threads)
     if options.estimate:
+        check_estimate(options)
         return partial(span.estimate, options.threads)
     pin_to_cores(options.threads)
     return measure
@@ -144,6 +160,11 @@ def ratios(results: Mapping[str, Result]) -> dict[str, float]:
     return {job: result.ratio(peer, SLUICE, "wall") for job, result in results.items() if (peer := faster_peer(result))}
 
 
+def contested(results: Mapping[str, Result]) -> dict[str, Result]:
+    """The jobs that count for a mean. If the fastest peer fails, a job is compared with one that can be far slower."""
+    return {job: result for job, result in results.items() if not result.left_out}
+
+
 def short(title: str) -> str:
     """The title of a job without the description of its table."""
     return title.partition(":")[0]
@@ -163,9 +184,11 @@ def against_peers(results: Mapping[str, Result]) -> list[str]:
     found = ratios(results)
     rows = [[job, faster_peer(results[job]), figures(job, SLUICE), figures(job, faster_peer(results[job])), ratio]
             for job, ratio in found.items()]
-    titles = ["Job", "Faster peer", "Sluice: wall s, CPU s, RSS MB, MB written", "Peer: the same", "Ratio"]
-    absent = [f"{job}: {text}" for job, result in results.items() for text in harness.absences(result)]
-    return [harness.table(titles, rows, 2), *absent, summary(found)] if found else absent
+    titles = ["Job", "Fastest peer", "Sluice: wall s, CPU s, RSS MB, MB written", "Peer: the same", "Ratio"]
+    absent = [f"{short(job)} is not in the mean. {text}"
+              for job, result in results.items() for text in harness.absences(result)]
+    counted = ratios(contested(results))
+    return [*([harness.table(titles, rows, 2)] if found else []), *absent, *([summary(counted)] if counted else [])]
 
 
 def costs(results: Mapping[str, Result], build: str) -> str:

@@ -18,12 +18,12 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
-from measure import BenchError, ProcessFailed, Unsupported, Usage, machine
+from measure import BenchError, ProcessFailed, Unsupported, Usage, disk_rate, machine
 
 METRICS = {"wall": "wall time", "cpu": "CPU time", "rss": "peak RSS", "size": "bytes out"}
 # A rival that takes this many times as long as another runs only once. The speed of a machine drifts less.
 FAR_SLOWER = 1.5
-LIBRARIES = ("duckdb", "polars", "deltalake", "pyspark")
+LIBRARIES = ("duckdb", "polars", "chdb", "deltalake", "pyspark")
 
 
 @dataclass
@@ -159,12 +159,13 @@ class Report:
                 digest.update(block)
         self.origin = {
             "machine": machine(),
+            "disk": disk_rate(Path(work)),  # only Sluice waits for it, so it decides a part of each ratio
             "binary": digest.hexdigest(),
             "version": subprocess.check_output([sluice, "version"], text=True).strip(),
             "libraries": {each: found.version for each in LIBRARIES for found in metadata.distributions(name=each)},
             "arguments": sys.argv[1:],
         }
-        self.say(f"{self.origin['version']} on {machine()}")
+        self.say(f"{self.origin['version']} on {machine()}; the disk writes and syncs {self.origin['disk']:,} MB/s")
 
     def say(self, *parts: str) -> None:
         self.parts += parts

@@ -20,8 +20,10 @@ import re
 import resource
 import shlex
 import signal
+import statistics
 import subprocess
 import sys
+import tempfile
 import textwrap
 import threading
 import time
@@ -37,6 +39,8 @@ SAMPLE_SECONDS = 0.05
 SAMPLES_PER_SEARCH = 5
 # Begins the line in which a process prints the times of its call.
 CALL_TIMES = "times of the call: "
+# The disk is measured with files of this many MB, which is about the size of an output file.
+DISK_MB, DISK_FILES = 128, 3
 
 
 class BenchError(Exception):
@@ -290,6 +294,22 @@ def machine() -> str:
                 break
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
     return f"{model}, {os.cpu_count()} cores, {memory:.0f} GiB, {platform.system()}"
+
+
+def disk_rate(directory: Path) -> int:
+    """The MB per second at which files are written to a directory and synced: the median of a few."""
+    directory.mkdir(parents=True, exist_ok=True)
+    block, seconds = os.urandom(1_000_000), []
+    os.sync()
+    for _ in range(DISK_FILES):
+        with tempfile.TemporaryFile(dir=directory) as file:
+            began = time.perf_counter()
+            for _ in range(DISK_MB):
+                file.write(block)
+            file.flush()
+            os.fsync(file.fileno())
+            seconds.append(time.perf_counter() - began)
+    return round(DISK_MB / statistics.median(seconds))
 
 
 def own_rss() -> float:

@@ -1,6 +1,6 @@
-"""Writes the figures of docs/benchmarks.md, and the README's with its chart, from saved results. It measures nothing.
+"""Writes saved results into the README, its chart, docs/benchmarks.md and bench/RESULTS.md. It measures nothing.
 
-Each benchmark has its own blocks in the two files. If it has no saved results, they stay as they are.
+Each benchmark has its own blocks in these files. If it has no saved results, they stay as they are.
 """
 
 from __future__ import annotations
@@ -28,10 +28,11 @@ from harness import Result
 from measure import BenchError
 
 ROOT = everyday.HERE.parent
-README, PAGE, CHART = "README.md", "docs/benchmarks.md", "docs/images/speed.svg"
+README, PAGE, TABLES, CHART = "README.md", "docs/benchmarks.md", "bench/RESULTS.md", "docs/images/speed.svg"
 BEGIN, END = "<!-- figures of {}: make bench-page replaces them -->", "<!-- /figures -->"
 # The peers of hashing.py that the headline names.
 CLUSTERS = {"daft-flight": "Daft", "spark-hash": "Spark"}
+PEERS = {"duckdb": "DuckDB", "polars": "Polars", "chdb": "chDB"}
 
 
 class Block(NamedTuple):
@@ -43,7 +44,22 @@ class Block(NamedTuple):
 @dataclass
 class Saved:
     results: dict[str, Result]
-    setting: str  # the commit, the peers and the machine
+    commit: str
+    origins: list[dict[str, Any]]  # of the parts of the run
+
+    @property
+    def disk(self) -> str:
+        rates = sorted(origin["disk"] for origin in self.origins)
+        return " to ".join(dict.fromkeys(f"{rate:,}" for rate in (rates[0], rates[-1]))) + " MB/s"
+
+    @property
+    def setting(self) -> str:
+        """The commit, the peers that have run, and the machine."""
+        ran = {everyday.library(name).lower() for result in self.results.values() for name in result.runs}
+        peers = [f"{name} {self.origins[0]['libraries'][key]}" for key, name in PEERS.items() if key in ran]
+        versions = f"with {', '.join(peers)}, " if peers else ""
+        return (f"at commit `{self.commit}`, {versions}on this machine: {self.origins[0]['machine']}. "
+                f"Its disk wrote and synced {self.disk}.")
 
     @property
     def pairs(self) -> str:
@@ -63,15 +79,12 @@ def replace_figures(text: str, block: Block) -> str:
     return "\n\n".join([before + begin, *wrapped, end + after])
 
 
-def setting(origin: dict[str, Any], commit: str | None) -> str:
-    if not commit:
-        named = re.search(r"\b[0-9a-f]{7,40}\b(?!-dirty)", origin["version"])
-        if not named:
-            raise BenchError(f"{origin['version']!r} names no commit: give it with --commit")
-        commit = named[0][:8]
-    libraries = origin["libraries"]
-    return (f"at commit `{commit}`, with DuckDB {libraries['duckdb']} and Polars {libraries['polars']}, "
-            f"on this machine: {origin['machine']}.")
+def commit_of(origin: dict[str, Any], options: argparse.Namespace) -> str:
+    if options.commit:
+        return options.commit
+    if not (named := re.search(r"\b[0-9a-f]{7,40}\b(?!-dirty)", origin["version"])):
+        raise BenchError(f"{origin['version']!r} names no commit: give it with --commit")
+    return named[0][:8]
 
 
 def gather(name: str, options: argparse.Namespace, jobs: int = 0) -> Saved | None:
@@ -96,15 +109,26 @@ def gather(name: str, options: argparse.Namespace, jobs: int = 0) -> Saved | Non
         if len({str(origin[key]) for origin in origins.values()}) > 1:
             raise BenchError(f"{', '.join(origins)} differ in their {key}: remove the older ones, and run them again")
     print(f"{name} is from {', '.join(origins)}")
-    return Saved(results, setting(next(iter(origins.values())), options.commit))
+    return Saved(results, commit_of(next(iter(origins.values())), options), list(origins.values()))
+
+
+def counted(results: Mapping[str, Result]) -> list[float]:
+    return list(everyday.ratios(everyday.contested(results)).values())
 
 
 def mean(results: Mapping[str, Result]) -> str:
-    return f"{statistics.geometric_mean(everyday.ratios(results).values()):.2f}"
+    return f"{statistics.geometric_mean(counted(results)):.2f}"
 
 
 def losses(results: Mapping[str, Result]) -> str:
-    return str(sum(ratio < 1 for ratio in everyday.ratios(results).values()) or "none")
+    return str(sum(ratio < 1 for ratio in counted(results)) or "none")
+
+
+def summary(results: Mapping[str, Result]) -> str:
+    """The manual has this in place of the table of the jobs."""
+    contested = everyday.contested(results)
+    failed = ", ".join(everyday.short(job) for job in results if job not in contested)
+    return everyday.summary(everyday.ratios(contested)) + f" A peer fails at {failed}, which we leave out." * bool(failed)
 
 
 def bar(title: str, result: Result) -> chart.Bar:
@@ -114,24 +138,22 @@ def bar(title: str, result: Result) -> chart.Bar:
 
 
 def of_shuffles(options: argparse.Namespace) -> Iterator[Block]:
-    if not (saved := gather(f"shuffles-{options.seed}", options, 2 * shufflejobs.JOBS)):
+    if not (saved := gather(f"shuffles-{options.seed}", options, shufflejobs.JOBS)):
         return
-    measured, estimated = shuffles.divide(saved.results)
-    ratios = everyday.ratios(measured).values()
-    summary = (f"On two cores, Sluice partitions, sorts and compacts tables of about 1 GB **{mean(measured)} times as "
-               f"fast as the faster of DuckDB and Polars**. That is the geometric mean of {len(ratios)} jobs on "
-               f"randomly drawn tables, which range from {min(ratios):.2f} to {max(ratios):.2f}. For "
-               f"{shuffles.MANY_CORES} cores, we estimate {mean(estimated)}.")
+    results, ratios = saved.results, counted(saved.results)
     yield Block(README, "shuffles", [
-        summary, f"![How many times as fast as the faster peer Sluice is in each drawn shuffle]({CHART})"])
-    yield Block(CHART, "", [chart.draw([bar(*each) for each in measured.items()], shuffles.CORES)])
-    yield Block(PAGE, "shuffles", [
-        "## Drawn shuffles", summary, f"`make bench-shuffles SEED={options.seed} {saved.pairs}` {saved.setting}",
-        *shuffles.against_peers(saved.results)])
+        f"On two cores, Sluice partitions, sorts and compacts tables of about 1 GB **{mean(results)} times as fast as the "
+        f"fastest of DuckDB, Polars and, for sorts, chDB**. That is the geometric mean of {len(ratios)} jobs on randomly "
+        f"drawn tables, which range from {min(ratios):.2f} to {max(ratios):.2f}, with a disk that writes {saved.disk}.",
+        f"![How many times as fast as the fastest peer Sluice is in each drawn shuffle]({CHART})"])
+    yield Block(CHART, "", [chart.draw([bar(*each) for each in everyday.contested(results).items()], shuffles.CORES)])
+    head = ["## Drawn shuffles", f"`make bench-shuffles SEED={options.seed} {saved.pairs}` {saved.setting}"]
+    yield Block(PAGE, "shuffles", [*head, summary(results), *shuffles.overview(results)])
+    yield Block(TABLES, "shuffles", [*head, *everyday.against_peers(results)])
 
 
 def of_drawn_jobs(options: argparse.Namespace) -> Iterator[Block]:
-    sentences, sections = [], []
+    sentences, sections, tables = [], [], []
     for size in drawn.SIZES:
         if not (saved := gather(drawn.name_of(options.seed, size), options, drawnjobs.JOBS)):
             break
@@ -139,30 +161,28 @@ def of_drawn_jobs(options: argparse.Namespace) -> Iterator[Block]:
         jobs, queries = drawn.divide(results)
         if size == 1:
             title, flags = "Drawn jobs", ""
-            sentences.append(f"On {len(jobs)} smaller drawn jobs, such as filters and conversions of about a second, "
-                             f"Sluice is **{mean(jobs)} times as fast**, and loses {losses(jobs)} of them.")
+            sentences.append(f"On {len(counted(jobs))} small jobs, such as filters and conversions of about a second, "
+                             f"Sluice is **{mean(jobs)} times as fast**, and loses {losses(jobs)} of them (disk: "
+                             f"{saved.disk}).")
         else:
             title, flags = f"Drawn jobs with {size} times the rows", f' ARGS="--size {size}"'
-            sentences.append(f"With {size} times the rows, it is **{mean(jobs)} times as fast**, and loses "
-                             f"{losses(jobs)}.")
-        # If the faster peer fails, a job is compared with the slower one, which can flatter the mean.
-        contested = {title: result for title, result in jobs.items() if not result.left_out}
-        if contested and mean(contested) != mean(jobs):
-            sentences.append(f"Without the jobs at which a peer fails, the mean is {mean(contested)}.")
-        sentences.append(f"Queries with a group-by have a ratio of {mean(queries)}.")
-        sections += [f"## {title}", f"`make bench-drawn SEED={options.seed} {saved.pairs}{flags}` {saved.setting}",
-                     *drawn.against_peers(results)]
+        of_queries = f"Queries with a group-by have a ratio of {mean(queries)}." if counted(queries) else ""
+        sentences += [of_queries] * (size == 1)
+        head = [f"## {title}", f"`make bench-drawn SEED={options.seed} {saved.pairs}{flags}` {saved.setting}"]
+        sections += [*head, f"{summary(jobs)} {of_queries}"]
+        tables += [*head, *drawn.against_peers(results)]
     if sections:
         yield Block(README, "drawn jobs", [" ".join(sentences)])
         yield Block(PAGE, "drawn jobs", sections)
+        yield Block(TABLES, "drawn jobs", tables)
 
 
 def of_tuned_jobs(options: argparse.Namespace) -> Iterator[Block]:
     if saved := gather("cores", options, len(corejobs.JOBS)):
         titled = {job.title: saved.results[name] for name, job in corejobs.JOBS.items()}
-        yield Block(PAGE, "tuned jobs", [
-            "## Jobs that we have tuned", f"`make bench-cores {saved.pairs}` {saved.setting}",
-            *everyday.against_peers(titled)])
+        head = ["## Jobs that we have tuned", f"`make bench-cores {saved.pairs}` {saved.setting}"]
+        yield Block(PAGE, "tuned jobs", [*head, summary(titled)])
+        yield Block(TABLES, "tuned jobs", [*head, *everyday.against_peers(titled)])
 
 
 def sections_of(saved: Saved, source: str) -> list[str]:
@@ -183,18 +203,20 @@ def of_the_cluster(options: argparse.Namespace) -> Iterator[Block]:
         raise BenchError(f"bench-hashing has no result of {', '.join(sorted(missing))}: run it again")
     times = (f"**{result.ratio(peer, 'sluice', 'wall'):.1f} times as fast as {name}**"
              for peer, name in CLUSTERS.items())
-    yield Block(README, "the cluster", ["With three executors on two cores, Sluice hashes TPC-H's `lineitem` into 200 "
-                                        f"files {' and '.join(times)}."])
-    yield Block(PAGE, "the cluster", sections_of(saved, f"`make bench-hashing {saved.pairs}`"))
+    sentence = f"With three executors on two cores, Sluice hashes TPC-H's `lineitem` into 200 files {' and '.join(times)}"
+    command = f"`make bench-hashing {saved.pairs}`"
+    yield Block(README, "the cluster", [f"{sentence} (disk: {saved.disk})."])
+    yield Block(PAGE, "the cluster", ["## A cluster", f"{command} {saved.setting}", f"{sentence}."])
+    yield Block(TABLES, "the cluster", sections_of(saved, command))
 
 
 def of_further_results(options: argparse.Namespace) -> Iterator[Block]:
     parts = []
     for name in options.more:
         origin, results = harness.load(name, options.work)
-        parts += sections_of(Saved(results, setting(origin, options.commit)), "Measured")
+        parts += sections_of(Saved(results, commit_of(origin, options), [origin]), "Measured")
     if parts:
-        yield Block(PAGE, "further results", parts)
+        yield Block(TABLES, "further results", parts)
 
 
 def main() -> None:

@@ -94,9 +94,8 @@ def plan(shape: Shape, operation: str, table: Table) -> tuple[str, Plan]:
             return f"{name} into {count}", replace(
                 hashed, sluice=repartition("--by", "person", "-n", str(count)), types=planner.types, together="person")
         case "sorted":
-            ordered = planner.convert([], f".sort({shape.sort_key})", clause=f"order by {key}")
-            return f"{name} by {key}", replace(
-                ordered, sluice=repartition("--range-by", key, "--sort-within", key), order=key)
+            ordered = planner.sort([], key, f".sort({shape.sort_key})")
+            return f"{name} by {key}", replace(ordered, sluice=repartition("--range-by", key, "--sort-within", key))
     # A compaction need not keep the order of the rows, and both peers are faster if they are told so.
     copy = f"(from {planner.rows}) to 'out/all.parquet' ({planner.copy_options}, preserve_order false)"
     calls = {"DuckDB": duckdb_call(copy), "Polars": planner.sink("", "'out/all.parquet', maintain_order=False")}

@@ -1,6 +1,6 @@
 """Draws four tables of about 1 GB from a seed, and partitions each by value and by hash, sorts it and compacts it.
 
-Each job is compared with the faster of DuckDB and Polars, or with other builds: in real time on two cores, and by an
+Each job is compared on two cores with the fastest peer, or with other builds. Builds can also be compared by an
 estimate for 32 cores. Only one table is on the disk at a time.
 """
 
@@ -13,7 +13,6 @@ import shutil
 import statistics
 import subprocess
 from collections.abc import Mapping
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -38,14 +37,10 @@ def weigh(directory: Path, sample: Table) -> tuple[float, float]:
     return inventory(Path("in"))[1] * 1e6, decoded
 
 
-def estimate(job: Plan, measured: Result, options: argparse.Namespace) -> Result:
-    """Runs the fastest call of each peer, because the slower peer on two cores can be the faster one on many."""
-    slowest_first = sorted(filter(everyday.is_peer, measured.runs), key=lambda name: -measured.runs[name][0].wall)
-    fastest = {everyday.library(name): name for name in slowest_first}.values()
+def estimate(job: Plan, options: argparse.Namespace) -> Result:
     everyday.set_threads(MANY_CORES)
     try:
-        return drawn.compare(replace(job, calls={name: job.calls[name] for name in fastest}),
-                             argparse.Namespace(**vars(options) | {"pairs": options.estimates}),
+        return drawn.compare(job, argparse.Namespace(**vars(options) | {"pairs": options.estimates}),
                              partial(span.estimate, MANY_CORES), thorough=False)
     finally:
         everyday.set_threads(CORES)
@@ -67,9 +62,9 @@ def run_jobs(shape: Shape, operations: list[str], options: argparse.Namespace, r
             report.say(drawn.describe(table, job))
             continue
         try:
-            measured = report.results[title] = drawn.compare(job, options)
+            report.results[title] = drawn.compare(job, options)
             if options.estimates:
-                report.results[title + ESTIMATED] = estimate(job, measured, options)
+                report.results[title + ESTIMATED] = estimate(job, options)
         except (BenchError, subprocess.CalledProcessError) as error:
             failed.append(name)
             report.say(f"{name} has failed: {error}")
@@ -88,27 +83,20 @@ def sizes(results: Mapping[str, Result]) -> str:
     found = {job: result.ratio(SLUICE, peer, "size")
              for job, result in results.items() if (peer := everyday.faster_peer(result))}
     largest = max(found, key=found.__getitem__)
-    return (f"Sluice's files have {statistics.geometric_mean(found.values()):.0%} of the size of the faster peer's, "
+    return (f"Sluice's files have {statistics.geometric_mean(found.values()):.0%} of the size of the fastest peer's, "
             f"and at most {found[largest]:.0%}, in {everyday.short(largest)}.")
 
 
-def by_operation(results: Mapping[str, Result], estimated: Mapping[str, Result]) -> str:
-    def mean(some: Mapping[str, Result], operation: str) -> object:
-        found = [ratio for job, ratio in everyday.ratios(some).items() if f"-{operation}`" in job]
-        return statistics.geometric_mean(found) if found else ""
-
-    return harness.table(["Geometric mean", f"{CORES} cores", f"{MANY_CORES} cores, estimated"],
-                         ([each, mean(results, each), mean(estimated, each)] for each in OPERATIONS))
+def by_operation(results: Mapping[str, Result]) -> str:
+    ratios = everyday.ratios(results)
+    found = {each: [ratio for job, ratio in ratios.items() if f"-{each}`" in job] for each in OPERATIONS}
+    return harness.table(["", "Jobs", "Geometric mean", "Worst"], (
+        [each, len(some), statistics.geometric_mean(some), min(some)] for each, some in found.items() if some))
 
 
-def against_peers(results: Mapping[str, Result]) -> list[str]:
-    measured, estimated = divide(results)
-    parts = everyday.against_peers(measured)
-    if everyday.ratios(measured):
-        parts += [sizes(measured), by_operation(measured, estimated)]
-    if estimated and (table := everyday.against_peers({everyday.short(job): each for job, each in estimated.items()})):
-        parts += [f"The estimates for {MANY_CORES} cores, which have no RSS:", *table]
-    return parts
+def overview(results: Mapping[str, Result]) -> list[str]:
+    counted = everyday.contested(results)
+    return [by_operation(counted), sizes(counted)] if everyday.ratios(counted) else []
 
 
 def by_kind(results: Mapping[str, Result]) -> list[str]:
@@ -121,9 +109,9 @@ def by_kind(results: Mapping[str, Result]) -> list[str]:
 
 
 def against_builds(results: Mapping[str, Result]) -> list[str]:
-    measured, estimated = map(everyday.against_builds, divide(results))
-    measured += by_kind(divide(results)[0])
-    return measured + ([f"The estimates for {MANY_CORES} cores:", *estimated] if estimated else [])
+    measured, estimated = divide(results)
+    parts = everyday.against_builds(measured) + by_kind(measured)
+    return parts + ([f"The estimates for {MANY_CORES} cores:", *everyday.against_builds(estimated)] if estimated else [])
 
 
 def main() -> None:
@@ -132,16 +120,18 @@ def main() -> None:
                         f"({', '.join(OPERATIONS)}), or single jobs such as narrow-sorted")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--size", type=float, default=1, help="a factor for the number of rows")
-    parser.add_argument("--estimates", type=int, default=0, help=f"pairs for {MANY_CORES} cores; 0 leaves them out")
+    parser.add_argument("--estimates", type=int, default=0, help=f"further pairs of builds, for {MANY_CORES} cores")
     parser.add_argument("--keep", action="store_true", help="leave the tables on the disk, for a profile")
     parser.add_argument("--list", action="store_true", help="only print the columns and the programs of each job")
     options = everyday.parse_options(parser, pairs=2)
     shapes = draw_shapes(options.seed)
     if unknown := set(options.jobs).difference(*(shape.names(each) for shape in shapes for each in OPERATIONS)):
         parser.error(f"no job is called {unknown.pop()!r}; --help lists them")
+    if options.estimates:
+        everyday.check_estimate(options)
     pin_to_cores(CORES)
     everyday.set_threads(CORES)
-    name = everyday.report_name(f"shuffles-{options.seed}", options, options.size == 1 and options.estimates > 0)
+    name = everyday.report_name(f"shuffles-{options.seed}", options, options.size == 1)
     report, failed = harness.Report(name, options.work, options.sluice), []
     try:
         for shape in shapes:
@@ -149,7 +139,7 @@ def main() -> None:
                 failed += run_jobs(shape, chosen, options, report)
     finally:
         if report.results:
-            report.say(*against_peers(report.results), *against_builds(report.results))
+            report.say(*everyday.against_peers(report.results), *overview(report.results), *against_builds(report.results))
             report.save()
     if failed:
         raise BenchError(f"these jobs have failed: {', '.join(failed)}")

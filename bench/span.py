@@ -6,6 +6,8 @@ All threads share one core evenly. While r of them are runnable, CPU time t woul
 The sum is "span", and "busy" is cpu/span. Memory bandwidth, contended locks and disks cost nothing here, and spinning
 threads count as busy. Parallel sections of a few milliseconds count too little, by up to a half. "tenths" has the busy
 cores for each tenth of the CPU time. The processes that the command starts count with it.
+
+Compare only builds of Sluice in this way: other engines wait for no disk, and their idle threads behave differently.
 """
 
 from __future__ import annotations
