@@ -183,6 +183,7 @@ func (a *app) newRoot() *cobra.Command {
 		a.newPrepareVolumes(),
 	)
 	wrapHelp(root)
+	readDecimals(root)
 	return root
 }
 

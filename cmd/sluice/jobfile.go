@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/nearest"
+	"github.com/sluice-engine/sluice/internal/yamlfile"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -65,6 +66,9 @@ func parseJob(data []byte) (job, error) {
 	var j job
 	data, err := charset.Text(data)
 	if err != nil {
+		return j, err
+	}
+	if data, err = yamlfile.Prepare(data); err != nil {
 		return j, err
 	}
 	var document yaml.Node

@@ -62,6 +62,8 @@ func plainScalar(n *yaml.Node, t reflect.Type) (value any, err error) {
 		return yes, nil
 	case tag == "!!timestamp", t.Kind() == reflect.String && (tag == "!!int" || tag == "!!float"):
 		return n.Value, nil
+	case tag == "!!int" || tag == "!!float": // the library takes 09 for a float
+		n = &yaml.Node{Kind: yaml.ScalarNode, Value: decimal(n.Value), Line: n.Line}
 	}
 	err = n.Decode(&value)
 	return value, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/inputerr"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/internal/yamlfile"
 )
 
 // document is a schema in YAML.
@@ -30,6 +31,9 @@ type column struct {
 // ParseYAML reads a schema. Unknown keys are errors, so that a misspelt key is reported.
 func ParseYAML(b []byte) (_ *arrow.Schema, err error) {
 	defer inputerr.RecoverInto(&err, "reading YAML")
+	if b, err = yamlfile.Prepare(b); err != nil {
+		return nil, err
+	}
 	var doc document
 	decoder := yaml.NewDecoder(bytes.NewReader(b))
 	decoder.KnownFields(true)

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/yamlfile"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -197,6 +198,9 @@ func readCatalogs(files, environment []string) (map[string]map[string]string, er
 		}
 		if err != nil {
 			return nil, model.Failf(model.ReasonUser, "--catalog: %w", err)
+		}
+		if text, err = yamlfile.Prepare(text); err != nil {
+			return nil, model.Failf(model.ReasonUser, "--catalog: %s: %w", name, err)
 		}
 		var file struct{ Catalog map[string]yaml.Node }
 		if yaml.Unmarshal(text, &file) != nil { // the parser's message can quote a secret
