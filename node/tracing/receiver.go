@@ -16,6 +16,8 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 )
 
 // receiver has the few variables of OpenTelemetry that its SDK leaves to the program. The SDK reads all others.
@@ -98,10 +100,24 @@ func proxyUnlessRedirected(r *http.Request) (*url.URL, error) {
 	return http.ProxyFromEnvironment(r)
 }
 
-// failure names the receiver in an error, without the secrets of its URL.
+// failure names the receiver in an error, without the secrets of its URL, and those that its answer repeats.
 func (r *receiver) failure(err error) error {
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err
 	}
-	return fmt.Errorf("receiver %s://%s: %w", r.endpoint.Scheme, r.endpoint.Host, err)
+	return fmt.Errorf("receiver %s://%s: %s", r.endpoint.Scheme, r.endpoint.Host, echo.Without(err.Error(), secrets()...))
+}
+
+// secrets returns the credentials of the requests. Each vendor has its own name for the header with the key, so all
+// headers of the variable count.
+func secrets() (all []string) {
+	_, headers := setting("HEADERS")
+	for header := range strings.SplitSeq(headers, ",") {
+		_, value, _ := strings.Cut(header, "=")
+		if plain, err := url.PathUnescape(value); err == nil {
+			value = plain
+		}
+		all = append(all, echo.InHeader(strings.TrimSpace(value))...)
+	}
+	return all
 }

@@ -319,6 +319,23 @@ func TestAReceiverThatFailsIsNamedWithoutItsSecrets(t *testing.T) {
 	}
 }
 
+func TestARefusalDoesNotRepeatTheHeaders(t *testing.T) {
+	repeats := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		_, password, _ := r.BasicAuth()
+		http.Error(w, fmt.Sprintln("refused", r.Header.Get("Authorization"), r.Header.Get("X-Team"), password),
+			http.StatusUnauthorized)
+	})
+	for headers, want := range map[string]string{
+		"Authorization=Bearer%20hidden/1, X-Team = hidden-2": "refused Bearer REDACTED REDACTED",
+		"Authorization=Basic YW5uOmhpZGRlbg==":               "refused Basic REDACTED  REDACTED",
+	} {
+		variables{endpoint: repeats, timeout: "60000", "OTEL_EXPORTER_OTLP_HEADERS": headers}.set(t)
+		if text := fmt.Sprint(Send(succeeded())); !strings.Contains(text, want) || !strings.Contains(text, "401") {
+			t.Errorf("got %s, want 401 and %s", text, want)
+		}
+	}
+}
+
 func TestOnlyACoordinatorTriesAgain(t *testing.T) {
 	testpart.Only(t, "slow") // the SDK pauses for seconds
 	got := make(chan request, 1)

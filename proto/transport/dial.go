@@ -98,7 +98,9 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 		opts = append(opts, grpc.WithUnaryInterceptor(first.unary), grpc.WithStreamInterceptor(first.stream))
 	}
 	if o.Tokens != nil || o.TLS == nil {
-		opts = append(opts, grpc.WithPerRPCCredentials(tokenCredentials{o.Tokens}))
+		token := tokenCredentials{o.Tokens}
+		opts = append(opts, grpc.WithPerRPCCredentials(token), grpc.WithChainUnaryInterceptor(token.unary),
+			grpc.WithChainStreamInterceptor(token.stream))
 	}
 	if o.Sent != nil {
 		opts = append(opts, grpc.WithStatsHandler(callCounter{o.Sent}))

@@ -23,6 +23,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/sluice-engine/sluice/internal/redact"
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/connections"
@@ -107,7 +108,7 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 		return nil, err
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
-		o.HTTPClient = pooled(o.HTTPClient)
+		o.HTTPClient = withoutEcho(pooled(o.HTTPClient))
 		o.Retryer = aws.NopRetryer{}
 		o.DisableLogOutputChecksumValidationSkipped = true
 		if opt.Endpoint != "" {
@@ -154,4 +155,9 @@ func pooled(client s3.HTTPClient) s3.HTTPClient {
 		return client
 	}
 	return buildable.WithTransportOptions(func(t *http.Transport) { t.DialContext = connections.Dial }).Freeze()
+}
+
+// withoutEcho returns a client whose errors do not repeat the credentials.
+func withoutEcho(client s3.HTTPClient) s3.HTTPClient {
+	return smithyhttp.ClientDoFunc(func(r *http.Request) (*http.Response, error) { return echo.Clean(client.Do(r)) })
 }

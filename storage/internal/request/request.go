@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/connections"
 )
@@ -26,7 +27,7 @@ const AtOnce = 8
 // NewClient returns a client that keeps a number of connections open. Time limits come from the contexts. It does not
 // decompress answers: sizes and ranges refer to the stored bytes of an object, whatever its Content-Encoding is.
 func NewClient(limit int) *http.Client {
-	return &http.Client{Transport: &http.Transport{
+	return &http.Client{Transport: echo.Transport{Transport: &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         connections.Dial,
 		TLSHandshakeTimeout: 10 * time.Second,
@@ -35,7 +36,7 @@ func NewClient(limit int) *http.Client {
 		MaxConnsPerHost:     limit,
 		IdleConnTimeout:     60 * time.Second,
 		DisableCompression:  true,
-	}}
+	}}}
 }
 
 // WithoutURL returns the cause of a failed request. The error of package http quotes the URL, whose query may contain a

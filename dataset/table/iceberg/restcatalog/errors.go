@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/redact"
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -127,15 +128,10 @@ func (c *Client) withoutSecrets(text string) string {
 	secrets := c.auth.secrets()
 	for key, value := range c.config.properties {
 		if _, second, _ := strings.Cut(value, ":"); isSecret(key) {
-			secrets = append(secrets, value, second)
+			secrets = append(append(secrets, value, second), echo.InHeader(value)...)
 		}
 	}
-	for _, secret := range secrets {
-		if len(secret) > 3 { // a shorter one would match unrelated words
-			text = strings.ReplaceAll(text, secret, redact.Mark)
-		}
-	}
-	return redact.Error(errors.New(text)).Error()
+	return redact.Error(errors.New(echo.Without(text, secrets...))).Error()
 }
 
 func isSecret(key string) bool {

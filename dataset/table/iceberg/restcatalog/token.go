@@ -15,6 +15,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 	"golang.org/x/oauth2/google"
 
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -70,7 +71,8 @@ func oauthIssuer(c Config, config *clientcredentials.Config, sender *http.Client
 func googleIssuer(p map[string]string) *issuer {
 	scopes := strings.Fields(strings.ReplaceAll(cmp.Or(p["auth.google.scopes"], googleScope), ",", " "))
 	return &issuer{name: "Google (auth.type google)", issue: func(ctx context.Context) (*oauth2.Token, error) {
-		client := &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment}, Timeout: requestTimeout}
+		direct := &http.Transport{Proxy: http.ProxyFromEnvironment}
+		client := &http.Client{Transport: echo.Transport{Transport: direct}, Timeout: requestTimeout}
 		defer client.CloseIdleConnections()
 		credentials, err := googleCredentials(context.WithValue(ctx, oauth2.HTTPClient, client), p[googleFile], scopes)
 		if err != nil {

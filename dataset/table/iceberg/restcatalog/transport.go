@@ -11,6 +11,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/redact/echo"
 )
 
 // newHTTPClient returns the client for the requests to a catalog and to its server for tokens.
@@ -20,7 +22,7 @@ func newHTTPClient(c Config) (*http.Client, error) {
 		return nil, err
 	}
 	base := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, ForceAttemptHTTP2: true}
-	return &http.Client{Transport: transport{base}, CheckRedirect: checkRedirect}, nil
+	return &http.Client{Transport: transport{echo.Transport{Transport: base}}, CheckRedirect: checkRedirect}, nil
 }
 
 // checkRedirect refuses a redirection that changes the method: the answer to loading a table would look like that to a
@@ -70,7 +72,7 @@ func (t tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // transport applies the Config.Allow in the context of a request. It is not a field, because clients share a transport.
-type transport struct{ *http.Transport }
+type transport struct{ echo.Transport }
 
 type allowKey struct{}
 
