@@ -43,7 +43,7 @@ PLACES = ("process", "executor")
 # The latency of the bucket for each measure.
 LATENCIES = {"flight": None, "cores": 0, "memory": 0.02}
 # The lowest and the highest value that is allowed.
-BARS = {"reads": (24, None), "parts": (24, None), "busy cores": (16, None), "MiB": (None, 300)}
+BARS = {"reads": (24, None), "parts": (24, None), "busy cores": (16, None), "MiB": (None, 256)}
 # Footers and samples are smaller. Hundreds of them are read at once, which says nothing about the data.
 SMALLEST_READ = 256 << 10
 

@@ -78,10 +78,10 @@ func TestMemoryLimitsTheThreads(t *testing.T) {
 			j.arguments(in, "--partition-by", "type", "--memory-limit", "256MiB", "--threads", threads)...)
 		peak := p.peakMemory()
 		p.wait().mustExit(t, 0)
-		if peak == 0 || peak > 256*11/10 {
+		if peak == 0 || peak > 256 {
 			t.Errorf("--threads %s: the job used %d MiB, but its limit is 256", threads, peak)
 		}
-		if notes := fmt.Sprint(readReceipt(t, j.receipt).Notes); !strings.Contains(notes, "8 of 32 threads") {
+		if notes := fmt.Sprint(readReceipt(t, j.receipt).Notes); !strings.Contains(notes, "4 of 32 threads") {
 			t.Errorf("--threads %s: the notes are %s", threads, notes)
 		}
 	}

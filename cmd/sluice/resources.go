@@ -89,7 +89,8 @@ func (r *resources) settle() error {
 	if r.TempLimit < 0 {
 		return usagef("--temp-limit must not be negative")
 	}
-	limitProcessors(r.Threads)
+	// Pools and planning follow the processors, so those beyond the memory's threads would take memory, too.
+	limitProcessors(defaultThreads(r.Threads, r.MemoryLimit))
 	var err error
 	if r.tempReserve, err = scratch.ParseReserve(r.TempReserve); err != nil {
 		return usagef("--temp-reserve %w", err)

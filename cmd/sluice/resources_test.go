@@ -17,7 +17,7 @@ func TestDefaultResources(t *testing.T) {
 		threads int
 	}{
 		{memory.Limit{Bytes: 128 * mib, Cgroup: true}, 2, 128 * mib, 2},
-		{memory.Limit{Bytes: 256 * mib, Cgroup: true}, 16, 160 * mib, 5},
+		{memory.Limit{Bytes: 256 * mib, Cgroup: true}, 16, 160 * mib, 4},
 		{memory.Limit{Bytes: 1024 * mib, Cgroup: true}, 16, 768 * mib, 16},
 		{memory.Limit{Bytes: 8192 * mib, Cgroup: true}, 1, 6144 * mib, 1},
 		{memory.Limit{Bytes: 8192 * mib}, 4, 4096 * mib, 4},

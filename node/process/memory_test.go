@@ -13,7 +13,7 @@ func TestBuffersCountAgainstTheLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(math.MaxInt64)
 	const limit = 256 << 20
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-	const whole = limit - programBytes - 2*overshootBytes
+	const whole = limit - programBytes - marginBytes - 2*overshootBytes
 	b := LimitedBuffers(2, limit)
 	limitMemory(limit, 0)
 	if got := debug.SetMemoryLimit(-1); got != whole {
@@ -45,6 +45,17 @@ func TestSmallLimitsAreEnough(t *testing.T) {
 	}
 }
 
+func TestThreadsFitIntoTheLimit(t *testing.T) {
+	for mib, want := range map[int64]int{16: 1, 128: 4, 256: 4, 384: 9, 512: 14, 640: 20, 1024: 32, 4096: 32} {
+		if got, _ := Threads(32, mib<<20); got != want {
+			t.Errorf("a limit of %d MiB: %d threads, want %d", mib, got, want)
+		}
+		if _, note := Threads(want, memoryFor(want)); note != "" {
+			t.Errorf("the recommended limit is not enough: %s", note)
+		}
+	}
+}
+
 func TestOneOfManyAttemptsLeavesTheBuffersOfALargeMachine(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	for _, c := range []struct {
@@ -66,7 +77,7 @@ func TestOneOfManyAttemptsLeavesTheBuffersOfALargeMachine(t *testing.T) {
 }
 
 func TestEachThreadThatWorksLeavesRoomAboveTheHeap(t *testing.T) {
-	for _, c := range []struct{ limit, threads, heap int64 }{{1024, 2, 950}, {1024, 32, 920}, {256, 32, 176}, {16384, 32, 15360}} {
+	for _, c := range []struct{ limit, threads, heap int64 }{{1024, 2, 926}, {1024, 32, 896}, {256, 32, 156}, {16384, 32, 15360}} {
 		if got := heapLimit(c.limit<<20, 0, int(c.threads)) >> 20; got != c.heap {
 			t.Errorf("%+v: the heap may have %d MiB", c, got)
 		}

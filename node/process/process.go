@@ -42,6 +42,10 @@ const programBytes = 72 << 20
 // overshootBytes is what a thread allocates beyond the limit of the heap while the collector waits for a busy CPU.
 const overshootBytes = 1 << 20
 
+// marginBytes is for what the limit of the heap does not bound: the collector lets the heap exceed it by up to 14 MiB
+// rather than run all the time, and a system that caches files in large pieces maps parts of the program that never run.
+const marginBytes = 24 << 20
+
 func limitMemory(limit, buffers int64) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(heapLimit(limit, buffers, runtime.GOMAXPROCS(0)))
@@ -52,7 +56,7 @@ func limitMemory(limit, buffers int64) {
 // and room for the threads. It is at least a quarter, because with less the collector would run all the time.
 func heapLimit(limit, buffers int64, threads int) int64 {
 	threads, _ = Threads(threads, limit)
-	return max(limit-max(limit/16, programBytes+int64(threads)*overshootBytes)-buffers, limit/4)
+	return max(limit-max(limit/16, programBytes+marginBytes+int64(threads)*overshootBytes)-buffers, limit/4)
 }
 
 // limitSteps is the number of steps in which buffers reduce the limit of the heap. Each change stops all threads.
@@ -76,18 +80,31 @@ func LimitedBuffers(threads int, limit int64) *memory.Buffers {
 	return &memory.Buffers{Most: AttemptMemory(limit), Kept: kept, HugePages: hugePages(), Changed: changed}
 }
 
-// threadMemory limits the number of threads by the memory. Each thread uses about 5 MiB beyond its share, so that a
-// process with little memory on a machine with many CPUs would exceed its limit.
-const threadMemory = 32 << 20
+// memoryFor returns the least memory limit for a number of threads. Each keeps about 9 MiB in its decoders and encoders,
+// beyond its share of the attempt. Below 640 MiB, the program and the transfers leave less room for that.
+func memoryFor(threads int) int64 {
+	const (
+		threadBytes              = 32 << 20
+		fewThreads               = 4
+		takenBytes, furtherBytes = 160 << 20, 24 << 20
+	)
+	if threads <= fewThreads {
+		return int64(threads) * threadBytes
+	}
+	return max(int64(threads)*threadBytes, takenBytes+int64(threads)*furtherBytes)
+}
 
 // Threads returns how many of some threads a process with a memory limit uses, and a note if they are fewer.
 func Threads(wanted int, limit int64) (threads int, note string) {
-	threads = min(wanted, max(int(limit/threadMemory), 1))
+	threads = wanted
+	for threads > 1 && memoryFor(threads) > limit {
+		threads--
+	}
 	if threads == wanted {
 		return threads, ""
 	}
 	return threads, fmt.Sprintf("a memory limit of %s has room for %d of %d threads: --memory-limit %dMiB lets all work",
-		model.Size(limit), threads, wanted, wanted*threadMemory>>20)
+		model.Size(limit), threads, wanted, memoryFor(wanted)>>20)
 }
 
 // AttemptMemory returns the part of the memory limit for the data of attempts: half of it. The other half is for the Go
