@@ -10,12 +10,14 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// A job releases its map outputs only when it ends. Jobs that share the threads would therefore fill the scratch disks
-// together, and none could finish. So a job writes to scratch only if it is admitted:
+// A job releases its map outputs only when it ends, or its pass does. Jobs that share the threads would therefore fill
+// the scratch disks together, and none could finish. So a job writes to scratch only if it is admitted:
 //
 //   - Jobs are admitted in the order in which they started, while their needs fit into scratchUse of the capacity. The
 //     first one is admitted with any need.
-//   - The rest of the capacity is for small jobs, which so pass a large one of any size.
+//   - Each pass is admitted like a new job. It is younger than all jobs that started before it, here and in giveway.go.
+//   - The rest of the capacity is for small jobs, which so pass a large one of any size. That stops while one of them
+//     has outgrown this part and keeps the large one waiting: a series of such jobs could do so for ever.
 //   - A larger job passes a waiting one only while that one has to wait for older jobs in any case.
 //   - A job pauses if the needs of the older jobs and its own grow beyond the capacity.
 //
@@ -29,6 +31,7 @@ type admission struct {
 	capacity     int64 // bytes; 0 if it is not known
 	large, small int64 // the needs of the admitted jobs in the two parts of the capacity
 	oldest       *job  // of the admitted jobs that still have to write to scratch; nil for none
+	outgrown     *job  // the youngest job that counts as large although its estimate is small; nil for none
 }
 
 func (a *admission) planned() int64 { return int64(float64(a.capacity) * scratchUse) }
@@ -39,12 +42,25 @@ func (a *admission) fitsAfter(others, need int64) bool {
 	return others == 0 || others+need <= a.planned()
 }
 
-func (a *admission) add(need int64) {
+func (a *admission) add(j *job, need int64) {
 	if a.isSmall(need) {
 		a.small += need
-	} else {
-		a.large += need
+		return
 	}
+	a.large += need
+	if j.estimate*int64(j.replicas) <= a.capacity-a.planned() && isYounger(j, a.outgrown) {
+		a.outgrown = j
+	}
+}
+
+// isYounger reports whether j has started after another job. Every job is younger than nil, and nil than none.
+func isYounger(j, than *job) bool { return j != nil && (than == nil || j.seq > than.seq) }
+
+// enqueue makes a job the youngest one.
+func (s *Scheduler) enqueue(j *job) {
+	j.seq = s.nextSeq
+	s.nextSeq++
+	s.jobs = append(slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j }), j)
 }
 
 // plenty limits sums of scratch space: some file systems report a size close to the largest number.
@@ -156,7 +172,7 @@ func (s *Scheduler) admit(now time.Time) {
 		spills := reducing > 0 || j.shortage.spills || j.shortage.waits
 		switch need := j.need() + reducing; {
 		case !writes:
-			a.add(j.heldBytes()*int64(j.replicas) + reducing)
+			a.add(j, j.heldBytes()*int64(j.replicas)+reducing)
 			if spills {
 				j.deferred = a.oldest != nil && s.restsForScratch(now, j)
 				a.noteAdmitted(j)
@@ -168,7 +184,7 @@ func (s *Scheduler) admit(now time.Time) {
 			rests := a.oldest != nil && s.restsForScratch(now, j)
 			// Running readers would wait for the lost outputs of a paused job, and keep their threads.
 			j.deferred = (exceeds || rests) && !j.runsReaders()
-			a.add(need)
+			a.add(j, need)
 			a.noteAdmitted(j)
 		default:
 			candidates = append(candidates, candidate{j, a.large})
@@ -184,18 +200,21 @@ func (s *Scheduler) admitCandidates(now time.Time, candidates []candidate) {
 	a := &s.admission
 	before := a.large
 	reserved := false // a job waits only for younger ones
+	closed := false   // one of them has outgrown its estimate
 	for _, c := range candidates {
 		j, need := c.j, c.j.need()+s.reduceBytes(c.j)
 		hasOlder := a.oldest != nil && a.oldest.seq < j.seq
 		switch {
-		case hasOlder && (a.oldest.shortage.urgent || s.restsForScratch(now, j)):
+		case closed, hasOlder && (a.oldest.shortage.urgent || s.restsForScratch(now, j)):
 			j.deferred = true
 		case a.isSmall(need), !reserved && a.fitsAfter(a.large, need):
-			a.add(need)
+			a.add(j, need)
 			a.noteAdmitted(j)
 		default:
 			j.deferred = true
-			reserved = reserved || a.fitsAfter(c.older+a.large-before, need)
+			isNext := a.fitsAfter(c.older+a.large-before, need)
+			reserved = reserved || (isNext && !planted.Is(planted.LargeJobsPass))
+			closed = isNext && isYounger(a.outgrown, j) && !planted.Is(planted.OutgrownJobsPass)
 		}
 	}
 }

@@ -64,14 +64,13 @@ func (e JobStarted) apply(s *Scheduler, _ time.Time) error {
 			}
 		}
 	}
-	j := &job{id: e.Job, seq: s.nextSeq, shapes: slices.Clone(e.Shapes), pool: e.Pool, limits: e.Limits,
+	j := &job{id: e.Job, shapes: slices.Clone(e.Shapes), pool: e.Pool, limits: e.Limits,
 		replicas: max(1, e.Replicas), demand: e.Demand, estimate: e.Scratch, collected: e.Collected,
 		later: e.Later}
-	s.nextSeq++
 	if j.replicas > 1 {
 		s.replicated++
 	}
-	s.jobs = append(s.jobs, j)
+	s.enqueue(j)
 	s.byID[e.Job] = j
 	return nil
 }

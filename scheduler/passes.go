@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/planted"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -13,7 +14,8 @@ import (
 // caller chooses them. The scheduler tells it when the space has run out, and forgets the tasks of earlier passes.
 
 // PassStarted ends all started stages of a job: their attempts stop, and they have no tasks any more. Shapes replace
-// those of the job. Scratch and Collected are those of JobStarted, for the next pass, and so is Later. Durable.
+// those of the job. Scratch and Collected are those of JobStarted, for the next pass, and so is Later. The job becomes
+// the youngest one, so that those which have waited for the last pass get their turn. Durable.
 type PassStarted struct {
 	Job                       model.JobID
 	Shapes                    []Shape
@@ -41,10 +43,21 @@ func (e PassStarted) apply(s *Scheduler, now time.Time) error {
 	j.demand.PerByte = 0 // a task can have any part of the rows of its split
 	j.claim, j.shortage = claim{}, shortage{}
 	j.gaveWayAt, j.passBegan = 0, now
+	if !planted.Is(planted.PassKeepsItsPlace) {
+		s.enqueue(j)
+	}
 	s.dropCopies(func(c copying) bool { return c.attempt.Task.Job == e.Job })
 	maps.DeleteFunc(s.copyPauses, func(a model.AttemptID, _ copyPause) bool { return a.Task.Job == e.Job })
 	s.copyDirty = true
 	return nil
+}
+
+// PassBegan returns when the current pass of a job has started; zero if it has none, or a snapshot is newer.
+func (s *Scheduler) PassBegan(id model.JobID) time.Time {
+	if j := s.byID[id]; j != nil {
+		return j.passBegan
+	}
+	return time.Time{}
 }
 
 // MapFiles returns the attempts of a job that can have left a map output, each with the executor that has it.

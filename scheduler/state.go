@@ -16,7 +16,7 @@ import (
 // several goroutines at once.
 type Scheduler struct {
 	cfg       Config
-	jobs      []*job // in the order they started
+	jobs      []*job // in the order in which they, or their current passes, have started
 	byID      map[model.JobID]*job
 	nextSeq   int
 	executors []*executor // by incarnation, only those that are not lost
@@ -103,7 +103,7 @@ func (r ref) id() model.AttemptID { return r.st.attemptID(r.task, r.number) }
 
 type job struct {
 	id       model.JobID
-	seq      int // order in which jobs started
+	seq      int // ascends with its place in Scheduler.jobs
 	shapes   []Shape
 	pool     string
 	limits   Limits

@@ -73,6 +73,14 @@ const (
 	TimeoutFromPlan Bug = "timeout from plan"
 	// PassLost leaves out the rows of the third pass of a job.
 	PassLost Bug = "pass lost"
+	// PassKeepsItsPlace admits all passes of a job before the jobs that have started after its first one.
+	PassKeepsItsPlace Bug = "pass keeps its place"
+	// LargeJobsPass admits every job that fits, also if it keeps an older one waiting.
+	LargeJobsPass Bug = "large jobs pass"
+	// OutgrownJobsPass admits every job whose estimate is small, also if such jobs keep an older one waiting.
+	OutgrownJobsPass Bug = "outgrown jobs pass"
+	// FixedPatience lets a job wait no longer for a store than it would have at its start.
+	FixedPatience Bug = "fixed patience"
 )
 
 // Bugs has all of them.
@@ -83,5 +91,5 @@ var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpi
 	PlanEndsAtOutage, PublishEndsAtOutage, NeverSettled,
 	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
 	PlansUnlimited, WaitingPlanHoldsUp, PlanDeathsIgnored, PlanNotAlone, HandoverCounts, TimeoutFromPlan,
-	PassLost,
+	PassLost, PassKeepsItsPlace, LargeJobsPass, OutgrownJobsPass, FixedPatience,
 }
