@@ -29,6 +29,10 @@ func (co *Coordinator) failureOf(err error, otherwise model.Reason) *model.Failu
 	f := model.AsFailure(err, otherwise)
 	if co.isOutage(err) {
 		f.Unreached = model.UnreachedOutage
+		// A coordinator finds out an unknown outcome by itself. The user of one process needs the advice.
+		if f.Reason != model.ReasonUnknownOutcome || !co.c.Core.OneProcess {
+			f.Message = storage.DescribeOutage(err)
+		}
 	}
 	return f
 }

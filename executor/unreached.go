@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // withUnreached states in the error of an attempt, which may be nil, whether the attempt has not reached an input or
@@ -19,6 +20,9 @@ func withUnreached(err error, scratch string) error {
 		f.Unreached = model.UnreachedBy(err, func(path string) bool {
 			return path == scratch || strings.HasPrefix(path, scratch+string(filepath.Separator))
 		})
+	}
+	if f.Unreached == model.UnreachedOutage {
+		f.Message = storage.DescribeOutage(err)
 	}
 	return f
 }

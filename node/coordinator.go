@@ -52,7 +52,8 @@ type CoordinatorOptions struct {
 	transport.Protection
 	// GossipPort is the port of gossip, TCP and UDP; 0 = any free port.
 	GossipPort int
-	// ExecutorTimeout is how long a job waits while there is no executor; 0 is the core's default.
+	// ExecutorTimeout is how long a job waits for executors or a store; 0 is the core's default, which grows with the
+	// age of the job.
 	ExecutorTimeout time.Duration
 	// KeepJobs is how long an ended job is stored; 0 is the core's default.
 	KeepJobs time.Duration

@@ -25,8 +25,8 @@ type Verdict struct {
 }
 
 // Verdict returns the verdict about a task whose attempt has just failed; ok is false if the task is tried again.
-// patience is how long an outage is waited for.
-func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience time.Duration) (v Verdict, ok bool) {
+// patience is how long an outage is waited for, and grace how long an executor that cannot try the task now.
+func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience, grace time.Duration) (v Verdict, ok bool) {
 	st, t, err := s.task(id)
 	if err != nil || len(t.witnesses) == 0 || t.works() {
 		return Verdict{}, false
@@ -44,7 +44,11 @@ func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience time.Durati
 		v.Tried = slices.Compact(slices.Sorted(slices.Values(append(v.Tried, others...))))
 		v.Outage = now.Sub(since)
 		expired := v.Outage >= patience && !s.seemsToWork(now, st)
-		return v, (expired || late >= model.MaxTaskFailures) && s.compared(now, st, t, v.Tried, patience)
+		// A task that reads for long before it first needs the store is late in each attempt of a single outage.
+		if waited := now.Sub(t.witnesses[0].First); !expired && late >= model.MaxTaskFailures && waited >= patience {
+			v.Outage, expired = waited, true
+		}
+		return v, expired && s.compared(now, st, t, v.Tried, grace)
 	}
 	canSkip := func(w Witness) bool {
 		x := s.executor(w.On)
@@ -56,7 +60,7 @@ func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience time.Durati
 	case times < model.MaxTaskFailures && v.Witness.Reason.Retryable():
 		return v, false // such a failure has its tries also on a single executor
 	}
-	return v, s.compared(now, st, t, v.Tried, patience)
+	return v, s.compared(now, st, t, v.Tried, grace)
 }
 
 func (t *task) tried() []model.ExecutorID {
@@ -64,12 +68,12 @@ func (t *task) tried() []model.ExecutorID {
 }
 
 // compared reports whether enough executors were tried. An executor without a session counts as untried, because it
-// returns or is lost within seconds. An executor with a full disk can stay so, and is waited for only with patience.
-func (s *Scheduler) compared(now time.Time, st *stage, t *task, tried []model.ExecutorID, patience time.Duration) bool {
+// returns or is lost within seconds. An executor with a full disk can stay so, and is waited for only for grace.
+func (s *Scheduler) compared(now time.Time, st *stage, t *task, tried []model.ExecutorID, grace time.Duration) bool {
 	if len(tried) >= maxWitnesses || planted.Is(planted.FirstAnswerDecides) {
 		return true
 	}
-	waited := len(t.witnesses) > 0 && now.Sub(t.witnesses[0].First) >= patience
+	waited := len(t.witnesses) > 0 && now.Sub(t.witnesses[0].First) >= grace
 	return !slices.ContainsFunc(s.executors, func(x *executor) bool {
 		switch {
 		case x.leaving || slices.Contains(tried, x.on.Executor):
@@ -116,7 +120,7 @@ func (st *stage) bestWitness(t *task) Witness {
 
 // MaySkip reports whether a running attempt may become the result of its task although it has skipped files that it did
 // not reach. That requires that there is no other executor, or that the comparison has ended and confirms each file.
-func (s *Scheduler) MaySkip(now time.Time, id model.AttemptID, skipped []string, patience time.Duration) bool {
+func (s *Scheduler) MaySkip(now time.Time, id model.AttemptID, skipped []string, grace time.Duration) bool {
 	st, t, err := s.task(id.Task)
 	a, ok := s.Attempt(id)
 	if err != nil || !ok {
@@ -127,10 +131,10 @@ func (s *Scheduler) MaySkip(now time.Time, id model.AttemptID, skipped []string,
 		return true
 	}
 	if len(tried) == 0 {
-		return s.compared(now, st, t, []model.ExecutorID{on}, patience)
+		return s.compared(now, st, t, []model.ExecutorID{on}, grace)
 	}
 	// The attempt must be a repetition. So its executor is a witness, and the others are not found at fault.
-	return t.witness(on) != nil && t.confirmed(on, skipped) && s.compared(now, st, t, tried, patience)
+	return t.witness(on) != nil && t.confirmed(on, skipped) && s.compared(now, st, t, tried, grace)
 }
 
 // confirmed reports whether other executors have skipped files, too, and none of them has read one of the files that an

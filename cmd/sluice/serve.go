@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node"
 	"github.com/sluice-engine/sluice/proto/certs"
@@ -56,6 +55,9 @@ Manual: docs/operate/clusters.md`,
 				return err
 			}
 			o.History, o.HistoryKeep = place.Place, place.Keep
+			if c.Flags().Changed("executor-timeout") && o.ExecutorTimeout < time.Second {
+				return usagef("--executor-timeout %v: want at least 1s", o.ExecutorTimeout)
+			}
 			return a.serveCoordinator(c.Context(), o, cl)
 		},
 	}
@@ -73,8 +75,8 @@ Manual: docs/operate/clusters.md`,
 	gossipPortFlag(c, &o.GossipPort)
 	httpFlag(c, &o.HTTP, "the web UI (/), health checks")
 	httpHostFlag(c, &o.HTTPHosts)
-	durationVar(f, &o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
-		"fail a job that has been stuck for `TIME` because the cluster has no executor, shuffle data does not arrive, or the storage does not respond (default 1m0s)")
+	durationVar(f, &o.ExecutorTimeout, "executor-timeout", 0,
+		"fail a job that has been stuck for `TIME` because the cluster has no executor, shuffle data does not arrive, or the storage does not respond (default: 1m; a long job waits for its storage and executors for a quarter of the time that it has run)")
 	f.Var((*model.Size)(&o.Memory), "memory-limit",
 		"`SIZE`: the coordinator's memory. Running jobs share a quarter of it, and a job that does not fit fails (default: the container's limit, or half of the machine's memory)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
@@ -131,9 +133,6 @@ func (a *app) serveCoordinator(ctx context.Context, o node.CoordinatorOptions, c
 	}
 	if o.Memory != 0 && model.Size(o.Memory) < minMemory {
 		return usagef("--memory-limit %s: want at least %s", model.Size(o.Memory), minMemory)
-	}
-	if o.ExecutorTimeout < time.Second {
-		return usagef("--executor-timeout %v: want at least 1s", o.ExecutorTimeout)
 	}
 	if o.Servers != 1 && o.Servers != 3 && o.Servers != 5 {
 		return usagef("--servers %d: want 1, 3 or 5, because an even number tolerates no more failures than the next lower number", o.Servers)

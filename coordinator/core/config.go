@@ -20,9 +20,9 @@ type Config struct {
 	// killed process wait for that time.
 	ReconnectGrace time.Duration
 	// NoExecutorGrace is how long a running job waits without any executor before it fails, how long its readers wait
-	// without a byte after all remedies, and how long it waits for an input or output that does not answer. Default 60 s.
-	// If it is too short, a job fails that is submitted before its executors start. If it is too long, users wait for a
-	// job that cannot run.
+	// without a byte after all remedies, and how long it waits for an input or output that does not answer. If it is too
+	// short, a job fails that is submitted before its executors start. If it is too long, users wait for a job that
+	// cannot run. Default 60 s, which grows with the age of a job if its store or all executors are away.
 	NoExecutorGrace time.Duration
 	// SuspectGrace is how long an executor that gossip suspects has to answer on its stream before it is lost. Default 2
 	// s. If it is too short, a garbage collection that gossip notices causes running work to be repeated. If it is too
@@ -48,6 +48,8 @@ type Config struct {
 	Older OlderCoordinators
 	// Scheduler configures the placement of attempts.
 	Scheduler scheduler.Config
+
+	patienceGrows bool // NoExecutorGrace was not set
 }
 
 // Defaults of a Config.
@@ -72,6 +74,7 @@ const (
 func (c Config) withDefaults() Config {
 	c.Lease = cmp.Or(c.Lease, DefaultLease)
 	c.ReconnectGrace = cmp.Or(c.ReconnectGrace, DefaultReconnectGrace)
+	c.patienceGrows = c.patienceGrows || c.NoExecutorGrace == 0
 	c.NoExecutorGrace = cmp.Or(c.NoExecutorGrace, DefaultNoExecutorGrace)
 	c.SuspectGrace = cmp.Or(c.SuspectGrace, DefaultSuspectGrace)
 	c.KeepJobs = cmp.Or(c.KeepJobs, DefaultKeepJobs)

@@ -89,11 +89,11 @@ func (c *Core) watchEvictions() {
 }
 
 // evictedFailure returns the failure of a job without executors if some were evicted; else nil.
-func (c *Core) evictedFailure(j *job) *model.Failure {
+func (j *job) evictedFailure(waited time.Duration) *model.Failure {
 	if j.Evictions.Count == 0 {
 		return nil
 	}
-	return model.Failf(model.ReasonNoExecutors, "no executor for %v: %s", c.cfg.NoExecutorGrace, j.Evictions)
+	return model.Failf(model.ReasonNoExecutors, "no executor for %v: %s", waited, j.Evictions)
 }
 
 func (v evictions) String() string {

@@ -424,14 +424,15 @@ func (c *Core) watchExecutors() {
 				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, noProgramsText(lack)))
 			continue
 		}
-		if f := cmp.Or(c.stalledFailure(), c.evictedFailure(j)); f != nil {
+		waited := c.noExecutorPatience(j)
+		if f := cmp.Or(c.stalledFailure(waited), j.evictedFailure(waited)); f != nil {
 			c.stop(j, model.JobFailed, f)
 			continue
 		}
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonNoExecutors,
 			"no executor for %v%s: start some with `sluice executor --coordinator ...` and the cluster's --token-file, "+
 				"or read the log of one that runs, and submit again",
-			c.cfg.NoExecutorGrace, c.suspectNote(j)))
+			waited, c.suspectNote(j)))
 	}
 }
 
@@ -464,7 +465,17 @@ func (c *Core) noExecutorDeadline(j *job) (time.Time, bool) {
 	if needed.After(since) {
 		since = needed
 	}
-	return since.Add(c.cfg.NoExecutorGrace), true
+	return since.Add(c.noExecutorPatience(j)), true
+}
+
+// noExecutorPatience returns how long a job waits for an executor. Only the loss of all executors of a cluster is an
+// outage: one process does not wait for its own disks, and an executor that lacks a program was set up that way. Of the
+// work of a job, only its files outlast that loss.
+func (c *Core) noExecutorPatience(j *job) time.Duration {
+	if c.cfg.OneProcess || c.noExecutorSince.IsZero() || len(j.manifests()) == 0 {
+		return c.cfg.NoExecutorGrace
+	}
+	return c.patience(j, c.noExecutorSince)
 }
 
 // showLost is how long a lost executor is listed.

@@ -20,7 +20,8 @@ type hungTask struct {
 	scheduler.HungTask
 	// failsAt is when its job fails; zero while another executor can get an attempt, and while only one was tried:
 	// without a comparison a hang cannot be told from a slow file, whose job would still finish.
-	failsAt time.Time
+	failsAt  time.Time
+	patience time.Duration // the time that ends at failsAt
 }
 
 func (h *hungTask) task() model.TaskID { return h.Attempts[0].Attempt.Task }
@@ -35,7 +36,7 @@ func (c *Core) noteHangs(x *executor, hangs []message.Hang) {
 		Attempts: lists.Of(hangs, func(h message.Hang) model.AttemptID { return h.Attempt })})
 }
 
-// watchHangs fails the jobs with a task that has hung on all executors for NoExecutorGrace.
+// watchHangs fails the jobs with a task that has hung on all executors for as long as their patience.
 func (c *Core) watchHangs() {
 	before := c.hung
 	c.hung = nil
@@ -46,13 +47,14 @@ func (c *Core) watchHangs() {
 			was = before[i]
 			before = slices.Delete(before, i, i+1)
 		}
+		j := c.jobs[h.task().Job]
 		if h.Compared && !h.Untried {
-			h.failsAt = was.failsAt
+			h.failsAt, h.patience = was.failsAt, was.patience
 			if h.failsAt.IsZero() {
-				h.failsAt = c.now.Add(c.cfg.NoExecutorGrace)
+				h.patience = c.patience(j, c.now)
+				h.failsAt = c.now.Add(h.patience)
 			}
 		}
-		j := c.jobs[h.task().Job]
 		if len(was.Attempts) != len(h.Attempts) || !was.failsAt.Equal(h.failsAt) {
 			c.markChanged(j)
 		}
@@ -73,7 +75,7 @@ func (c *Core) failHung(j *job, h hungTask) {
 	failed := taskStatus(h.Attempts[len(h.Attempts)-1], c.now)
 	c.stopForTask(&failed, j, model.JobFailed, model.Failf(model.ReasonIO,
 		"%s, and no other executor has appeared for %v: check the mount or the store of this file, and submit again",
-		c.hangText(h), c.cfg.NoExecutorGrace))
+		c.hangText(h), h.patience))
 }
 
 // hangDeadline returns when watchHangs fails the next job.

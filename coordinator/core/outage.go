@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// A plan or a publish step that gets no answer from a store is repeated for Config.NoExecutorGrace, counted from its
+// A plan or a publish step that gets no answer from a store is repeated for the patience of its job, counted from its
 // first failure. Tasks wait as long; their clock is in the scheduler, which also compares executors. This clock is
 // volatile, so the next leader begins it again. The reasons are in docs/internals/adr/0293-one-clock-for-outages.md.
 
@@ -19,6 +19,10 @@ const (
 	maxPlanPause = 8 * time.Second
 )
 
+// ageShare is the divisor of a job's age for its patience. A wait in vain then adds a quarter to the time that the job
+// has lost in any case.
+const ageShare = 4
+
 // outage is the wait of a job's plan or publish step. A success ends it.
 type outage struct {
 	since    time.Time // zero if there is no outage
@@ -27,9 +31,21 @@ type outage struct {
 	failures int
 	renewals int       // how often since was set again
 	planAt   time.Time // when the plan is repeated; zero unless it waits for that
+	gaveUp   bool      // it has outlasted a publish step, and so has stopped the job
 }
 
 func isOutage(f *model.Failure) bool { return f != nil && f.Unreached == model.UnreachedOutage }
+
+// patience returns how long a job waits for a store or for executors that have been away since some time. The longer it
+// has run by then, the more work its failure would discard.
+func (c *Core) patience(j *job, since time.Time) time.Duration {
+	hasWork := j.Pub.Next() != commit.Cleanup && j.Receipt == nil // a job with a receipt has ended, and was reopened
+	if !c.cfg.patienceGrows || !hasWork || planted.Is(planted.FixedPatience) {
+		return c.cfg.NoExecutorGrace
+	}
+	age := since.Sub(c.firstOfChain(j).Submitted)
+	return max(c.cfg.NoExecutorGrace, (age / ageShare).Truncate(time.Second))
+}
 
 // outlasts records a failure by an outage, and reports whether the job still waits for the end of the outage. worked
 // states that a store has answered this try.
@@ -47,7 +63,7 @@ func (c *Core) outlasts(j *job, f *model.Failure, worked bool) bool {
 	o.last, o.lastAt = truncate(f.Message, maxWitnessText), c.now
 	o.failures++
 	c.markChanged(j)
-	return c.now.Sub(o.since) < c.cfg.NoExecutorGrace
+	return c.now.Sub(o.since) < c.patience(j, o.since)
 }
 
 // planFailed handles the failure of a plan whose job is not stopped.
@@ -96,7 +112,7 @@ func (c *Core) describeWait(since time.Time) string {
 	if c.cfg.OneProcess {
 		return text
 	}
-	return fmt.Sprintf("%s, and --executor-timeout is %v", text, c.cfg.NoExecutorGrace)
+	return text + " (--executor-timeout)"
 }
 
 // outageDetail describes the outage for which a plan or a publish step waits; "" if there is none.

@@ -97,7 +97,7 @@ func TestAPlanWaitsForTheEndOfAnOutage(t *testing.T) {
 		r.pass(5*time.Minute, &noAnswer)
 		r.want(model.JobPlanning, "the plan has got no answer since 03:00:00, and is tried again")
 		r.pass(20*time.Second, &noAnswer)
-		r.want(model.JobFailed, "--executor-timeout is 5m0s: no answer")
+		r.want(model.JobFailed, "(--executor-timeout): no answer")
 		r.checkReplay()
 	}
 }
@@ -166,7 +166,7 @@ func TestAnEndedJobIsSettledWhenItsStoreIsBack(t *testing.T) {
 		state model.JobState
 		text  string
 	}{
-		commit.Rename: {model.JobFailed, "the output is unchanged: the step rename has failed for 1m"},
+		commit.Rename: {model.JobFailed, "(--executor-timeout), and the output is unchanged: no answer"},
 		commit.Finish: {model.JobSucceeded, ""},
 	} {
 		r := publishingAt(t, Config{KeepJobs: 5 * time.Minute}, step)

@@ -25,19 +25,8 @@ func (c *Core) runPubAction(j *job) {
 				c.stopForNewPlan(j)
 				break
 			}
-			if isOutage(&f) { // the reason can be that of a check, or state that the outcome is unknown until the undo
-				f = *model.Failf(model.ReasonIO, "the step %s has failed %s: %s", next.Step, c.describeWait(j.outage.since),
-					f.Message)
-			}
-			// A table can accept a commit whose answer has failed, and a panic can follow the commit point. Only the undo
-			// shows that.
-			unanswered := j.Conf.ToTable != nil && f.Reason.Retryable()
-			mayBeCommitted := next.Step == commit.Commit && (unanswered || f.Reason == model.ReasonInternal)
-			if f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted {
-				f.Message = fmt.Sprintf("the new files cannot be published%s: %s", unchangedText, f.Message)
-			}
-			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale,
-				Command: f.Command, Values: f.Values})
+			j.outage.gaveUp = isOutage(&f)
+			c.stop(j, model.JobFailed, c.stepFailure(j, next.Step, f))
 		case commit.Succeeded:
 			if j.Staging != nil {
 				c.afterCleanup(j)
@@ -50,6 +39,26 @@ func (c *Core) runPubAction(j *job) {
 			c.endStuck(j, next.Step)
 		}
 	}
+}
+
+// stepFailure returns the failure of a job that gives up a step, whose last try has failed with f.
+func (c *Core) stepFailure(j *job, s commit.Step, f model.Failure) *model.Failure {
+	what := "the new files cannot be published"
+	if isOutage(&f) { // the reason can be that of a check, or state that the outcome is unknown until the undo
+		what = fmt.Sprintf("the step %s has failed %s", s, c.describeWait(j.outage.since))
+		f = model.Failure{Reason: model.ReasonIO, Message: f.Message}
+	}
+	// A table can accept a commit whose answer has failed, and a panic can follow the commit point. Only the undo shows
+	// that.
+	unanswered := j.Conf.ToTable != nil && f.Reason.Retryable()
+	mayBeCommitted := s == commit.Commit && (unanswered || f.Reason == model.ReasonInternal)
+	switch {
+	case f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted:
+		f.Message = fmt.Sprintf("%s%s: %s", what, unchangedText, f.Message)
+	case j.outage.gaveUp:
+		f.Message = fmt.Sprintf("%s: %s", what, f.Message)
+	}
+	return &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale, Command: f.Command, Values: f.Values}
 }
 
 // isBrief reports whether a step need not wait for a store. A job that has exceeded its time, or has already waited for
@@ -68,6 +77,23 @@ const (
 	unchangedText = ", and the output is unchanged"
 )
 
+// describeFailedUndo returns why a job has stopped, and what its undo has left, whose last try has failed with f.
+func (j *job) describeFailedUndo(f *model.Failure) string {
+	const unknown = "it is not known whether the new data is committed"
+	mayBeCommitted := (f.Reason == model.ReasonInternal || isOutage(f)) && j.Pub.Reached == commit.Check
+	sameCause := j.outage.gaveUp && isOutage(f) // the caller names it
+	why := strings.NewReplacer(untouchedText, "", unchangedText, "").Replace(j.Stopping.Failure.Message)
+	switch {
+	case sameCause && mayBeCommitted:
+		return unknown
+	case sameCause:
+		return "the publish could be neither finished nor undone"
+	case mayBeCommitted:
+		return why + "; and " + unknown
+	}
+	return why + "; and the files with final names could not be removed again"
+}
+
 // endStuck ends a job whose publish can be neither finished nor undone for now. Its record stays in the output: the
 // next job that writes there finishes or undoes the publish.
 func (c *Core) endStuck(j *job, s commit.Step) {
@@ -83,11 +109,7 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	}
 	text := "the new data is committed, but the old files could not be removed"
 	if s == commit.Undo {
-		why := strings.NewReplacer(untouchedText, "", unchangedText, "").Replace(j.Stopping.Failure.Message)
-		text = why + "; and the files with final names could not be removed again"
-		if (f.Reason == model.ReasonInternal || isOutage(f)) && j.Pub.Reached == commit.Check {
-			text = why + "; and it is not known whether the new data is committed"
-		}
+		text = j.describeFailedUndo(f)
 	}
 	// To repeat the job is no advice: a committed append would add its rows twice.
 	command := "sluice gc " + layout.Quote(j.Conf.Out)
@@ -102,10 +124,13 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	if isOutage(f) || (s == commit.Finish && reason == model.ReasonUser) { // that would state that nothing has changed
 		reason = model.ReasonIO
 	}
-	if c.endsInOutage(j) {
-		command = ""
-		advice = fmt.Sprintf("the coordinator keeps trying; `sluice describe job %s` shows the job as unsettled meanwhile",
-			c.firstOfChain(j).ID)
+	switch {
+	case c.endsInOutage(j):
+		command, advice = "", "the coordinator keeps trying"
+	case isOutage(f) && command == "":
+		advice = "when it is back, run `sluice gc` on the table"
+	case isOutage(f):
+		advice = "when it is back, run `" + command + "`"
 	}
 	message := fmt.Sprintf("%s: %s: %s", text, f.Message, advice)
 	c.end(j, model.JobFailed, &model.Failure{Reason: reason, Code: model.CodeUnsettled, Message: message,

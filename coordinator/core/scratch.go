@@ -41,10 +41,11 @@ func (j *job) noteFailure(now time.Time, f *model.Failure) {
 }
 
 // awaitsScratch reports whether other jobs will release scratch space for a job. A job keeps its map outputs until its
-// publish has ended, which can take longer than the grace period.
+// publish has ended, which can take longer than the grace period. A pass is younger than the jobs that ran before it.
 func (c *Core) awaitsScratch(j *job) bool {
 	return c.sched.AwaitsScratch(j.ID) || slices.ContainsFunc(c.active, func(o *job) bool {
-		return o.State == model.JobPublishing && o.scratchBytes() > 0 && !o.Running.After(j.Running)
+		isOlder := !o.Running.After(j.Running) || !o.Running.After(c.sched.PassBegan(j.ID))
+		return o.State == model.JobPublishing && o.scratchBytes() > 0 && isOlder
 	})
 }
 
@@ -219,7 +220,7 @@ func (c *Core) loseStalled(x *executor, why string) {
 
 // stalledFailure returns the failure of a job without executors if the last executor was lost because its scratch disk
 // did not answer; otherwise nil.
-func (c *Core) stalledFailure() *model.Failure {
+func (c *Core) stalledFailure(waited time.Duration) *model.Failure {
 	if len(c.executorList) == 0 {
 		return nil
 	}
@@ -229,5 +230,5 @@ func (c *Core) stalledFailure() *model.Failure {
 	}
 	return model.Failf(model.ReasonNoExecutors,
 		"no executor for %v: the last one, %s, reported that %s: repair the disk of its --temp-dir or start others, and submit again",
-		c.cfg.NoExecutorGrace, x.id, x.why)
+		waited, x.id, x.why)
 }

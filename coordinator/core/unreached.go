@@ -40,7 +40,8 @@ func (c *Core) compare(x *executor, id model.AttemptID, message string, u *sched
 	}
 	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: id, Unreached: u, Failure: model.Failure{
 		Reason: model.ReasonUnreached, Message: message}}})
-	v, ended := c.sched.Verdict(c.now, id.Task, c.cfg.NoExecutorGrace)
+	since, _ := c.sched.Outage(j.ID)
+	v, ended := c.sched.Verdict(c.now, id.Task, c.patience(j, since), c.cfg.NoExecutorGrace)
 	// The time of one process is short and has no setting, and a single request that hangs takes longer.
 	if !ended || (c.cfg.OneProcess && id.Number+1 < model.MaxTaskFailures) {
 		return
@@ -53,10 +54,12 @@ func (c *Core) compare(x *executor, id model.AttemptID, message string, u *sched
 	}
 	switch {
 	case c.cfg.OneProcess:
-		f.Message = fmt.Sprintf("task %s has failed %s: %s", id.Task, c.describeWait(j.outage.since), f.Message)
-	case v.Witness.Outage && v.Outage >= c.cfg.NoExecutorGrace:
-		f.Message = fmt.Sprintf("task %s has failed on %s %s; %s", id.Task, nameExecutors(v.Tried),
-			c.describeWait(j.outage.since), f.Message)
+		f.Message = fmt.Sprintf("tasks have failed %s: %s", c.describeWait(j.outage.since), f.Message)
+	case v.Witness.Outage && len(v.Tried) > 1: // their names would not fit into three lines
+		f.Message = fmt.Sprintf("tasks have failed on %d executors %s; %s", len(v.Tried), c.describeWait(j.outage.since),
+			f.Message)
+	case v.Witness.Outage:
+		f.Message = fmt.Sprintf("tasks have failed %s; %s", c.describeWait(j.outage.since), f.Message)
 	case len(v.Tried) > 1 || f.Reason.Retryable():
 		f.Message = fmt.Sprintf("task %s has failed on %s; %s", id.Task, nameExecutors(v.Tried), f.Message)
 	}
@@ -125,7 +128,7 @@ func (c *Core) describeOutage(j *job) string {
 		who = ""
 	}
 	text := fmt.Sprintf("an input or output has not answered %ssince %s, and is tried for %v", who,
-		since.UTC().Format("15:04:05"), c.cfg.NoExecutorGrace)
+		since.UTC().Format("15:04:05"), c.patience(j, since))
 	if j.lastFailed != "" {
 		text += "; the last failure: " + j.lastFailed
 	}

@@ -289,8 +289,8 @@ func TestAnOutageIsWaitedForUntilTheTimeout(t *testing.T) {
 		r.want("!job_stopping")
 		r.run(21, store)
 		r.do("executors")
-		r.want("as failed (io): task j.0.", strings.Join(executors, ", ")+" for 1m", "--executor-timeout is 1m0s; on executor ",
-			"!set aside")
+		where := map[int]string{3: "on 3 executors "}[len(executors)]
+		r.want("as failed (io): tasks have failed "+where+"for 1m", "(--executor-timeout); on executor ", "!set aside")
 	}
 }
 
@@ -303,7 +303,7 @@ func TestOneProcessWaitsForAnOutage(t *testing.T) {
 		r.run(failsAfter-1, away)
 		r.want("!job_stopping")
 		r.run(20, away)
-		r.want("as failed (io): task j.0.0 has failed for ", "!executor-timeout", "!on executor")
+		r.want("as failed (io): tasks have failed for ", "!executor-timeout", "!on executor")
 	}
 }
 

@@ -216,8 +216,17 @@ func (r *outageTrial) onCluster(ended func(model.JobStatus)) model.JobStatus {
 
 const longOutage = 20 * time.Minute
 
+// wantBrief requires that the failure of a job, if it has one, fits into three lines with its label.
+func (r *outageTrial) wantBrief(f *model.Failure) {
+	const threeLines = 3*80 - len("sluice: ")
+	if f != nil && (len(f.Message)-len(f.Command) > threeLines || strings.Contains(f.Message, "\n")) {
+		r.Errorf("the failure exceeds three lines: %s", f.Message)
+	}
+}
+
 func settles(r *outageTrial) {
 	st := r.onCluster(func(st model.JobStatus) {
+		r.wantBrief(st.Failure)
 		if st.Failure.HasCode(model.CodeUnsettled) != strings.HasPrefix(st.Detail, "unsettled") {
 			r.Errorf("the job shows %q after the failure %v", st.Detail, st.Failure)
 		}
@@ -279,6 +288,7 @@ func TestAStoreThatHasNeverAnsweredEndsAJobAtOnce(t *testing.T) {
 func TestAJobEndsIfItsStoreStaysAway(t *testing.T) {
 	atEveryRequest(t, 17, 24*time.Hour, func(r *outageTrial) {
 		st := r.run(r.spec)
+		r.wantBrief(st.Failure)
 		if took := st.Ended.Sub(st.Submitted); took > 15*time.Minute {
 			r.Errorf("the job is %s only after %v", st.State, took)
 		}
