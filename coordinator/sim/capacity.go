@@ -34,7 +34,7 @@ const (
 )
 
 // capacityRuns are the faults whose runs have their own executors and jobs.
-var capacityRuns = []Fault{Crowded, Autoscaler, TightScratch, SpotMachines, SmallScratch}
+var capacityRuns = []Fault{Crowded, Autoscaler, TightScratch, SpotMachines, SmallScratch, CompetingPasses}
 
 // drawCapacity turns some profiles into that of such a run. All jobs must succeed.
 func (w *World) drawCapacity(p *profile) {
@@ -63,6 +63,8 @@ func (w *World) setUpCapacity() bool {
 		w.setUpSpotMachines()
 	case w.profile.enabled[SmallScratch]:
 		w.setUpSmallScratch()
+	case w.profile.enabled[CompetingPasses]:
+		w.setUpCompetingPasses()
 	default:
 		return false
 	}

@@ -33,10 +33,12 @@ import (
 //     deaths, and fails its job, and no other, after four. An orderly stop is no death.
 //  15. After its timeout a job starts no attempt. It fails neither before its timeout nor after its commit.
 //  16. No older process gets a new plan, neither as a task nor as an entry; see upgrade.go.
-//  17. An outage of the store ends a plan or a publication only after the grace period. When the store is back, the
-//     output of an ended job has only its old files or only its new ones; see outages.go.
+//  17. An outage of the store ends a plan or a publication only after the grace period, and after a quarter of the
+//     job's age. When the store is back, the output of an ended job has only its old files or only its new ones; see
+//     outages.go.
 //
-// capacity.go, autoscaler.go, scratch.go and passes.go have the checks from 20 on, which concern the use of resources.
+// capacity.go, autoscaler.go, scratch.go, passes.go and turns.go have the checks from 20 on, which concern the use of
+// resources.
 type checker struct {
 	w   *World
 	now time.Time // of the last entry
@@ -60,7 +62,7 @@ type checker struct {
 	unreadable  map[heldBy]bool      // copies that were dropped or lost because they could not be read
 	fresh       map[heldBy]bool      // copies that executors have made since then
 	compared    comparisons
-	planOrder   []model.JobID
+	line        []model.JobID // in the order in which they were planned, or have started their last pass
 
 	sources  map[*stream]map[model.StageID]*message.SourceTable
 	lastDump string        // state of the last coordinator, if all its entries became durable
@@ -72,6 +74,8 @@ type checker struct {
 // jobState is the state of a job according to the log.
 type jobState struct {
 	rank      int // rank of its state
+	submitted time.Time
+	turn      turn
 	planned   *core.JobPlanned
 	stages    []core.StageStarted
 	stopping  *core.JobStopping

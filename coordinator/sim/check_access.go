@@ -66,7 +66,7 @@ func (c *checker) endsComparison(id model.JobID, f *model.Failure) bool {
 	if f.Reason == model.ReasonIO {
 		// A task can have got no answer before another one was committed; then its next failure begins the wait.
 		since := k.outageSince[id]
-		return !last.Unreached.Outage || c.now.Sub(since) >= core.DefaultNoExecutorGrace || c.w.numLasting > 0
+		return !last.Unreached.Outage || c.now.Sub(since) >= patienceAt(since.Sub(c.job(id).submitted)) || c.w.numLasting > 0
 	}
 	tried := k.failedOn[last.Attempt.Task]
 	for on := range c.joined {
@@ -98,7 +98,7 @@ func (c *checker) watchBlame() {
 	for _, s := range w.cluster.leader.core.Executors() {
 		x := w.executor(s.Executor)
 		aside[x] = s.State == "set aside"
-		if w.storeBack > 0 && aside[x] {
+		if w.storeBack > 0 && aside[x] && !w.smallDisks() {
 			c.fail(12, "%s is set aside after an outage of the store: %s", x.id, s.Why)
 		}
 		// An outage that only one executor has met cannot be distinguished from a fault of that executor.

@@ -30,7 +30,7 @@ func (c *checker) jobEntry(e *core.Entry) {
 	case e.JobPlanned != nil:
 		j := c.move(e.JobPlanned.Job, rankRunning)
 		j.planned = e.JobPlanned
-		c.planOrder = append(c.planOrder, e.JobPlanned.Job)
+		c.getInLine(e.JobPlanned.Job)
 	case e.StageStarted != nil:
 		j := c.job(e.StageStarted.Stage.Job)
 		if j.rank != rankRunning || e.StageStarted.Stage.Stage != len(j.stages) {
@@ -87,7 +87,7 @@ func (c *checker) submitted(s *core.JobSubmitted) {
 			c.fail(5, "jobs %s and %s have the same name and key", id, s.Job)
 		}
 	}
-	c.jobs[s.Job] = &jobState{failures: map[model.TaskID]int{}}
+	c.jobs[s.Job] = &jobState{submitted: c.now, failures: map[model.TaskID]int{}}
 }
 
 func (c *checker) stopping(s *core.JobStopping) {

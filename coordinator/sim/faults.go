@@ -73,6 +73,7 @@ const (
 	HandOver                      // the leader stops in order, and another one leads
 	JobTimeout                    // a job has a timeout that may be too short
 	SmallScratch                  // no job fits into the disks; see passes.go
+	CompetingPasses               // jobs in passes share the disks with a stream of other jobs; see turns.go
 	numFaults
 )
 
@@ -89,7 +90,7 @@ var faultNames = [numFaults]string{
 	"no duckdb", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
 	"broken link", "no access", "no route", "file denied", "file gone", "store away", "long outage", "store gone",
-	"foreign 404",
+	"foreign 404", "competing passes",
 	"backfill", "killer plan", "plan waits", "handover", "job timeout",
 	"small scratch",
 }

@@ -22,6 +22,12 @@ const settleTime = 45 * time.Second
 type outages struct {
 	met   bool
 	first time.Duration
+	age   time.Duration // of the job at that time
+}
+
+// patienceAt returns the least time for which a job of some age waits for its store.
+func patienceAt(age time.Duration) time.Duration {
+	return max(core.DefaultNoExecutorGrace, (age / 4).Truncate(time.Second))
 }
 
 // longOutage begins an outage that outlasts the patience of jobs, and often also all tries of their undo or finish.
@@ -49,6 +55,9 @@ func (w *World) meetsOutage(j *simJob) bool {
 	}
 	if !j.outages.met {
 		j.outages = outages{met: true, first: w.now}
+		if state := w.check.jobs[j.id]; state != nil {
+			j.outages.age = w.check.now.Sub(state.submitted)
+		}
 	}
 	return true
 }
@@ -62,12 +71,12 @@ func noAnswer() *model.Failure {
 // failsByOutage checks the failure of a job whose plan or publish step has got no answer, and reports whether it is
 // one.
 func (c *checker) failsByOutage(id model.JobID, f *model.Failure) bool {
-	if !strings.HasSuffix(f.Message, noAnswer().Message) || strings.HasPrefix(f.Message, "task ") ||
+	if !strings.HasSuffix(f.Message, noAnswer().Message) || strings.HasPrefix(f.Message, "tasks ") ||
 		f.Reason != model.ReasonIO {
 		return false
 	}
 	o := c.w.jobOf(id).outages
-	if waited := c.w.now - o.first; !o.met || (waited < core.DefaultNoExecutorGrace && c.w.result.Faults[ClockJump] == 0) {
+	if waited := c.w.now - o.first; !o.met || (waited < patienceAt(o.age) && c.w.result.Faults[ClockJump] == 0) {
 		c.fail(checkOutages, "job %s fails %v after its first outage: %s", id, waited, f.Message)
 	}
 	return true

@@ -114,6 +114,8 @@ func (c *checker) passStarted(e *core.PassStarted) {
 		c.fail(29, "job %s starts a pass, but it fits", e.Job)
 	}
 	c.w.result.Passes++
+	c.passEnded(e.Job)
+	c.getInLine(e.Job)
 	c.endAll(e.Job, "revoked")
 	if len(j.stages)%2 == 1 {
 		j.stages = append(j.stages, core.StageStarted{Kind: model.TaskReduce,

@@ -16,6 +16,9 @@ var rareRuns = map[planted.Bug]Options{
 	planted.NeverSettled:      {Only: []Fault{LongOutage}},
 	planted.NobodyGivesWay:    {Only: []Fault{TightScratch}},
 	planted.ReducersUnlimited: {Only: []Fault{TightScratch}},
+	planted.LargeJobsPass:     {Only: []Fault{CompetingPasses}},
+	planted.OutgrownJobsPass:  {Only: []Fault{CompetingPasses}},
+	planted.FixedPatience:     {Only: []Fault{CompetingPasses}},
 }
 
 // TestPlantedBugsAreFound requires that the simulation finds each bug in package planted within a thousand seeds.

@@ -98,9 +98,9 @@ func (c *checker) foundNoSpace(id model.JobID) {
 	}
 }
 
-// hasOlder reports whether a job runs that was planned before another one.
+// hasOlder reports whether a job runs that was planned, or has started its pass, before another one.
 func (c *checker) hasOlder(id model.JobID) bool {
-	older := c.planOrder[:slices.Index(c.planOrder, id)]
+	older := c.line[:slices.Index(c.line, id)]
 	return slices.ContainsFunc(older, func(o model.JobID) bool { return c.job(o).rank == rankRunning })
 }
 
@@ -182,7 +182,8 @@ func (w *World) setUpSpotMachines() {
 
 // keepsDisks reports whether small disks stay small, and full, after the faults have stopped.
 func (p *profile) keepsDisks() bool {
-	return p.enabled[Autoscaler] || p.enabled[TightScratch] || p.enabled[SpotMachines] || p.enabled[SmallScratch]
+	return p.enabled[Autoscaler] || p.enabled[TightScratch] || p.enabled[SpotMachines] || p.enabled[SmallScratch] ||
+		p.enabled[CompetingPasses]
 }
 
 // admitted checks the start of an attempt.
@@ -190,6 +191,7 @@ func (c *checker) admitted(id model.JobID) {
 	j := c.w.jobOf(id)
 	first := !j.begun
 	j.begun = true
+	c.job(id).turn = turn{}
 	if !first || !c.w.rightEstimates {
 		return
 	}

@@ -138,6 +138,7 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 		sum.GaveWay += r.GaveWay
 		sum.Passes += r.Passes
 		sum.Overflows += r.Overflows
+		sum.Outlasted += r.Outlasted
 		sum.Collected += r.Collected
 		sum.Stopped += r.Stopped
 		for f, n := range r.Faults {

@@ -49,6 +49,7 @@ type Result struct {
 	Collected                 int // reduce attempts that have needed scratch space
 	GaveWay                   int // jobs that have released their map outputs
 	Passes, Overflows         int // passes that have started, and that were given up
+	Outlasted                 int // jobs in passes that have met an outage beyond the grace period, and may not fail
 }
 
 // Limits of a run. A run that exceeds them is regarded as endless.
@@ -199,8 +200,11 @@ func (w *World) stopFaults() {
 		w.newExecutor()
 	}
 	limit := calmLimit
-	if w.profile.enabled[SmallScratch] { // two jobs can take turns, with many passes each
+	switch {
+	case w.profile.enabled[SmallScratch]: // two jobs can take turns, with many passes each
 		limit *= 2
+	case w.profile.enabled[CompetingPasses]: // and other jobs run between all of them
+		limit *= 4
 	}
 	w.check.deadline = w.now + limit
 	w.after(limit, func() {
