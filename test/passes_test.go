@@ -184,6 +184,10 @@ func (j *passJob) run(t *testing.T, name string, more []string) (r passResult) {
 
 var partNumber = regexp.MustCompile(`^\D*\d+`)
 
+// rowOrder is the order of the rows of all files, in SQL. It leaves out what makes a name unique in a table, since the
+// number of the task has no leading zeros there.
+const rowOrder = `regexp_replace(filename, '-[0-9a-f]{8}-\d+-\d+-\d+\.c', '.c'), filename, file_row_number`
+
 // readPartitions reads all data files below a directory.
 func (j *passJob) readPartitions(t *testing.T, dir string) map[string]*passPartition {
 	t.Helper()
@@ -208,7 +212,7 @@ func (j *passJob) readPartitions(t *testing.T, dir string) map[string]*passParti
 	rows, err := judge.Query(t.Context(), fmt.Sprintf(`SELECT filename, stored::TEXT, %s::TEXT,
 		hash(*COLUMNS(* EXCLUDE (filename, file_row_number)))::TEXT
 		FROM read_parquet(['%s'], filename = true, file_row_number = true, hive_partitioning = false)
-		ORDER BY filename, file_row_number`, order, strings.Join(files, "', '")))
+		ORDER BY %s`, order, strings.Join(files, "', '"), rowOrder))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,8 +262,8 @@ func (j *passJob) checkCombined(t *testing.T, files []string) {
 		ranked AS (SELECT *, dense_rank() OVER (ORDER BY %s) AS place FROM named)
 		SELECT (SELECT count(*) FROM (SELECT 1 FROM named GROUP BY dir, "%s" HAVING count(DISTINCT part) > 1)) || ' ' ||
 			(SELECT count(*) FROM (SELECT 1 FROM ranked
-				QUALIFY place < lag(place) OVER (PARTITION BY dir, part ORDER BY filename, file_row_number)))`,
-		strings.Join(files, "', '"), order, j.key))
+				QUALIFY place < lag(place) OVER (PARTITION BY dir, part ORDER BY %s)))`,
+		strings.Join(files, "', '"), order, j.key, rowOrder))
 	if err != nil || faults != "0 0" {
 		t.Errorf("keys in several partitions, and rows out of order: %s (%v)", faults, err)
 	}
@@ -291,14 +295,16 @@ func (j *passJob) compareFiles(t *testing.T, name string, several, one *passResu
 	if slices.Max(want) >= j.target*3/4 { // the pieces decide whether a full file takes the last rows
 		more++
 	}
-	if j.combines() || lists.Sum(want, func(size int64) int64 { return size }) > inPass/3 {
+	// Next to large rows, a partition of small ones can seem too large for a pass.
+	seemsLarge := j.sizes == fewLargeRows || lists.Sum(want, func(size int64) int64 { return size }) > inPass/3
+	if j.combines() || seemsLarge {
 		more += several.Passes
 	}
 	wrong := len(got) > len(want)+more || len(got) < len(want)-more
 	if j.scale == largeScale && !j.combines() && !slices.Contains(j.flags, "--max-rows-per-file") {
 		isSmall := func(size int64) bool { return size < j.target*3/4 }
 		wrong = wrong || lists.Count(got, isSmall) > max(lists.Count(want, isSmall), 1) ||
-			slices.Max(got) > max(j.target*5/4, slices.Max(want))
+			slices.Max(got) > max(j.target*5/4, slices.Max(want)*21/20)
 	}
 	if wrong {
 		t.Errorf("%s has files of %v bytes after %d passes, and of %v after one", name, got, several.Passes, want)

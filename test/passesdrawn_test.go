@@ -66,6 +66,7 @@ type passJob struct {
 	key    string   // $KEY
 	sortBy []string // the order of --sort-within, in SQL
 	scale  int      // 1 or largeScale
+	sizes  rowSizes
 	// longKeys states that the job has --unique-by with keys that fit neither into its memory nor into its scratch.
 	longKeys bool
 	target   int64  // of the files
@@ -97,10 +98,10 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 	kind := passLayouts[seed%len(passLayouts)]
 	j := &passJob{r: r, dir: t.TempDir(), warehouse: warehouse, seed: seed, layout: oneOf(r, kind.variants...),
 		target: oneOf[int64](r, 64<<10, 64<<10, 512<<20), output: "directory"}
-	sizes := oneOf(r, equalRows, equalRows, growingRows, fewLargeRows, fewLargeRows)
+	j.sizes = oneOf(r, equalRows, equalRows, growingRows, fewLargeRows, fewLargeRows)
 	j.scale, j.longKeys = 1, r.IntN(8) == 0 && kind.kind != "random order"
 	if r.IntN(12) == 0 && !j.longKeys {
-		j.scale, sizes = largeScale, equalRows
+		j.scale, j.sizes = largeScale, equalRows
 		j.target = 512 << 10
 	}
 	flags := j.layout.flags
@@ -123,7 +124,7 @@ func drawPassJob(t *testing.T, seed int, warehouse string) *passJob {
 	flags += oneOf(r, "", "", "", " --where item~>~1000", " --where number~is~not~null~or~id~>~2000", " --verify content",
 		" --compression zstd")
 
-	rows := passRows(r, sizes, j.scale)
+	rows := passRows(r, j.sizes, j.scale)
 	if j.longKeys { // they have 60 to 90 MB, which take little room in files and in the shuffle
 		rows = "SELECT *, repeat('k', 10000) || item AS long_key FROM (" + rows + ")"
 	}
