@@ -16,7 +16,7 @@ import (
 // transferBytes returns the memory for the parts of uploads, and the most for reading ahead. Each is an eighth of the
 // limit, and belongs to the half that attempts do not use. Of a small limit, the program leaves less in that half.
 func transferBytes(memory int64) int64 {
-	const least, taken = 16 << 20, 160 << 20
+	const least, taken = 16 << 20, 192 << 20
 	return max(min(memory/8, (memory-taken)/4), least)
 }
 
