@@ -141,7 +141,7 @@ func TestSpecReturnsEveryOption(t *testing.T) {
 func TestEveryOptionReachesTheStepsOrIsListed(t *testing.T) {
 	withoutField := strings.Fields(`Mode New Defaulted ClientVersion SingleFile Replans
 		AssumeSafeWriters WillRegenerateManifest CompressionLevel Delta WritersPerTask Buckets MaxPartitionValues
-		Encryption Wait Timeout Every Compact Pool MaxThreads MaxMemory MaxScratch Replicas`)
+		Encryption Wait Timeout Every Compact Pool MaxThreads MaxMemory Replicas`)
 	spec, job := withAllOptions(t, model.ModeAppend)
 	for field, given := range reflect.ValueOf(spec).Fields() {
 		switch own := reflect.ValueOf(job).FieldByName(field.Name); {

@@ -93,6 +93,8 @@ type Rows struct {
 	Limit                      int64
 	Select, UniqueBy, NewestBy []string
 	OnBadRecord                model.OnBadRecord
+	// MaxScratch also limits the keys that the plan compares.
+	MaxScratch model.Size
 }
 
 // Typing is how files and their paths become typed columns.

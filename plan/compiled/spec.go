@@ -62,6 +62,7 @@ func (j *Job) copyOptions(s *model.JobSpec) {
 	s.DeleteWhere = j.DeleteWhere
 	s.Matching = j.Matching
 	s.OnBadRecord = j.OnBadRecord
+	s.MaxScratch = j.MaxScratch
 
 	s.Base = j.Base
 	s.Prefer = j.Prefer

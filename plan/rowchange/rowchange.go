@@ -48,7 +48,7 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 	}
 	o, cleanup := acquire(fsys)
 	defer func() { err = errors.Join(err, cleanup()) }()
-	o.ScratchBytes = int64(s.Job.Spec().MaxScratch) // in a dry run, too
+	o.ScratchBytes = int64(s.Job.MaxScratch) // in a dry run, too
 	o.Use = new(losers.Use)
 	p.Options = o
 	p.orders = losers.TextOrders{Columns: map[string]losers.Order{}, DateFormat: s.Job.DateFormat,
