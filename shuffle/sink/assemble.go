@@ -55,13 +55,14 @@ type assembler struct {
 	// ratio is the size of the partition's last row group divided by its guess; 0 before the first one. A ratio below 1
 	// applies only to the open pages.
 	ratio float64
-	// ratioBytes is the estimate of the open pages from which a ratio below 1 was learned.
-	ratioBytes int64
-	revised    atomic.Int64 // the bytes that block.Revise has saved in the open row group
-	first      *Piece       // of the open row group, not encoded yet
-	enc        *coders      // of the open row group; nil if nothing is encoded yet
-	kept       []Piece      // pieces whose pages the open row group refers to
-	crew       *parallel.Crew
+	// open has the part of guess that is in the open page of each leaf, and ratioBytes those from which a ratio below 1
+	// was learned.
+	open, ratioBytes []int64
+	revised          atomic.Int64 // the bytes that block.Revise has saved in the open row group
+	first            *Piece       // of the open row group, not encoded yet
+	enc              *coders      // of the open row group; nil if nothing is encoded yet
+	kept             []Piece      // pieces whose pages the open row group refers to
+	crew             *parallel.Crew
 }
 
 // coders encode a row group. They keep their buffers, and the writer uses them again. What they have learned about a

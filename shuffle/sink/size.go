@@ -73,28 +73,32 @@ func (a *assembler) encodedRows(rows int64) int64 {
 // estimate returns the size of the open row group, whose rows are all in its encoders.
 func (a *assembler) estimate(rows int64) int64 {
 	off := int64(0)
-	a.guess, a.closed = 0, 0
+	a.guess, a.closed, a.open = 0, 0, a.open[:0]
 	for i := range a.enc.leaves {
 		c := &a.enc.leaves[i]
 		estimate, mayBe := c.enc.EncodedEstimate(&c.open, a.packed[i])
 		a.guess += estimate
 		a.closed += c.open.ClosedBytes()
+		a.open = append(a.open, estimate-c.open.ClosedBytes())
 		off += mayBe
 	}
 	switch {
 	case a.ratio == 0:
 		return a.w.planned(rows, a.guess, off)
 	case a.ratio < 1:
-		return a.closed + a.shrunk(a.guess-a.closed)
+		return a.closed + a.shrunk()
 	}
 	return int64(float64(a.guess) * a.ratio)
 }
 
-// shrunk applies a ratio below 1 to the estimate of the open pages. If these are much larger than those from which it
-// was learned, they are of other leaves, which may not shrink at all.
-func (a *assembler) shrunk(open int64) int64 {
-	alike := min(open, 2*a.ratioBytes)
-	return int64(float64(alike)*a.ratio) + open - alike
+// shrunk applies a ratio below 1 to the estimate of the open pages, as far as they are like those from which it was
+// learned. The pages of other leaves may not shrink at all.
+func (a *assembler) shrunk() int64 {
+	var alike int64
+	for i, learned := range a.ratioBytes {
+		alike += min(a.open[i], 2*learned)
+	}
+	return int64(float64(alike)*a.ratio) + a.guess - a.closed - alike
 }
 
 // learnRatio compares the estimate of a row group with its size before block.Revise. The next row group may gain
@@ -105,7 +109,7 @@ func (a *assembler) learnRatio(size int64) {
 	case size >= a.guess:
 		a.ratio = float64(size) / float64(a.guess)
 	case size > a.closed:
-		a.ratioBytes = a.guess - a.closed
-		a.ratio = float64(size-a.closed) / float64(a.ratioBytes)
+		a.ratioBytes = append(a.ratioBytes[:0], a.open...)
+		a.ratio = float64(size-a.closed) / float64(a.guess-a.closed)
 	}
 }
