@@ -114,6 +114,8 @@ func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 		openCost = layout.ShuffleOpenCost(int64(len(m.schema.Input.Files)), m.schema.Input.Bytes)
 	}
 	keepsOrder := m.job.KeepsOrder() && kind == model.PartitionRoundRobin // a table can have partitions
+	// An overwrite in place gives each directory its own rows again.
+	keepsOrder = keepsOrder || (kind == model.PartitionValue && listing.ReplacesInput(m.job))
 	return layout.Packing{SplitSize: int64(m.job.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: len(m.job.SortColumns()) > 0, Ordered: m.job.InPlace() || keepsOrder,
 		FirstRows: m.partitioning.FirstRows, Large: kind != model.PartitionNone,
