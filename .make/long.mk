@@ -131,10 +131,13 @@ properties: tool-duckdb ## Run every property test with CHECKS (5000) random val
 
 JOBS ?= 300
 
+# The clusters of a test live for 20 minutes, so a process gets 50 jobs.
 .PHONY: drawn-passes
 drawn-passes: build test-modules ## Run JOBS (300) drawn jobs in one pass and in several, and compare their files
-	$(IN_E2E) && go test -count=1 -timeout 3h -run TestPassesEqualOnePass -v . -pass-jobs $(JOBS) -pass-seed $(SEED) | \
-	  grep -Ev '^=== |^ +--- PASS'
+	$(IN_E2E) && for ((n = 0; n < $(JOBS); n += 50)); do \
+	  go test -count=1 -timeout 1h -run TestPassesEqualOnePass -v . -pass-seed $$(($(SEED) + n)) \
+	    -pass-jobs $$(($(JOBS) - n < 50 ? $(JOBS) - n : 50)) | grep -Ev '^=== |^ +--- PASS' || exit; \
+	done
 
 .PHONY: random-queries
 random-queries: QUERIES = 5000

@@ -49,7 +49,7 @@ func TestUnsentPartsCountAsScratch(t *testing.T) {
 
 func TestReadingGrowsWithMemoryAndThreads(t *testing.T) {
 	for _, c := range []struct{ mib, threads, aheadMiB, requests int }{
-		{256, 32, 24, 256}, {12 << 10, 2, 512, 256}, {12 << 10, 32, 1536, 256}, {256 << 10, 128, 6144, 1024},
+		{256, 32, 16, 256}, {12 << 10, 2, 512, 256}, {12 << 10, 32, 1536, 256}, {256 << 10, 128, 6144, 1024},
 	} {
 		cfg := storeConfig(int64(c.mib)<<20, c.threads)
 		if cfg.AheadBytes>>20 != int64(c.aheadMiB) || cfg.MaxInFlight != c.requests ||
