@@ -1034,8 +1034,8 @@ type JobID = model.JobID
 //		// Fraction is the finished part of the job. It is 1 only after the job has succeeded. If work is lost, it stays where
 //		// it is until the job has caught up. Only a new leader can report less than before.
 //		Fraction float64
-//		// Pass is the number of the current pass, from 1, and Passes the expected number of all, which is exact in the last
-//		// one. Both are 0 unless a pass is running, or waits for its turn.
+//		// Pass is the number of the current pass, from 1, and Passes the expected number of all. Both are 0 unless a
+//		// pass is running, or waits for its turn.
 //		Pass   int
 //		Passes int
 //		// Syncing states that the tasks have got all rows, and complete their files.

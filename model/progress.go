@@ -10,8 +10,8 @@ type JobProgress struct {
 	// Fraction is the finished part of the job. It is 1 only after the job has succeeded. If work is lost, it stays where
 	// it is until the job has caught up. Only a new leader can report less than before.
 	Fraction float64 `json:"fraction"`
-	// Pass is the number of the current pass, from 1, and Passes the expected number of all, which is exact in the last
-	// one. Both are 0 unless a pass is running, or waits for its turn.
+	// Pass is the number of the current pass, from 1, and Passes the expected number of all. Both are 0 unless a
+	// pass is running, or waits for its turn.
 	Pass   int `json:"pass,omitempty"`
 	Passes int `json:"passes,omitempty"`
 	// Syncing states that the tasks have got all rows, and complete their files.
@@ -20,10 +20,10 @@ type JobProgress struct {
 
 // PassText returns a text such as "pass 2 of about 10"; "" outside of passes.
 func (p JobProgress) PassText() string {
-	switch p.Pass {
-	case 0:
+	switch {
+	case p.Pass == 0:
 		return ""
-	case p.Passes:
+	case p.Syncing: // until then, even the last pass can find no space and be divided
 		return fmt.Sprintf("pass %d of %d", p.Pass, p.Passes)
 	}
 	return fmt.Sprintf("pass %d of about %d", p.Pass, p.Passes)

@@ -113,7 +113,9 @@ func PlanPasses(j *Job, outputs Figure, collected int64, r Room, oneProcess bool
 		}
 	}
 	p = &PassPlan{Count: figure(count, outputs.Kind), BytesRead: figure(count*j.InputBytes, outputs.Kind), Room: r.Bytes}
-	if n <= ManyPasses {
+	// Other messages recommend the least size, rounded.
+	least := model.Size(r.Least(outputs.Value, collected))
+	if n <= ManyPasses || least.String() == model.Size(r.Bytes).String() {
 		return p, ""
 	}
 	limit := ""
@@ -121,8 +123,7 @@ func PlanPasses(j *Job, outputs Figure, collected int64, r Room, oneProcess bool
 		limit = fmt.Sprintf(", but may do so only %d times", MaxReads)
 	}
 	return p, fmt.Sprintf("with %s of scratch space the job reads its input %s %s times%s; %d passes would take %s: %s",
-		model.Size(r.Bytes), about(outputs), Count(count), limit, ManyPasses,
-		model.Size(r.Least(outputs.Value, collected)), r.Advice(oneProcess))
+		model.Size(r.Bytes), about(outputs), Count(count), limit, ManyPasses, least, r.Advice(oneProcess))
 }
 
 // about returns the word that precedes an estimate or an upper bound.

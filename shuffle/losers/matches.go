@@ -1,8 +1,8 @@
 package losers
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync/atomic"
 
@@ -186,5 +186,5 @@ func matchOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item
 	}
 	lost, closing := out.finish()
 	answer.Lost = lost
-	return answer, errors.Join(err, closing)
+	return answer, cmp.Or(err, closing)
 }

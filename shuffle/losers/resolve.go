@@ -1,9 +1,9 @@
 package losers
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/inspect"
@@ -183,7 +183,7 @@ func resolveOnExecutor(ctx context.Context, fsys vfs.FS, _ *model.JobConf, _ *mo
 	r.table.ranking = p.Ranking
 	t, err := r.resolve(ctx, p.Portion)
 	verdicts, closing := out.finish()
-	return resolved{Tally: t, Verdicts: verdicts}, errors.Join(err, closing)
+	return resolved{Tally: t, Verdicts: verdicts}, cmp.Or(err, closing)
 }
 
 // unpackVerdicts reports the verdicts of an executor.
