@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -39,13 +40,14 @@ func TestCSVMovesAsBytesUnlessItsHashIsNeeded(t *testing.T) {
 	if got := textsByDirectory(t, dir+"/moved"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	for _, args := range [][]string{
-		{"convert", in, dir + "/verified.csv", "--verify", "content"},
-		{"repartition", dir + "/in", "--format", "csv", "--out", dir + "/in", "--mode", "overwrite"},
-	} {
-		if receipt := must(t, args...); !strings.Contains(receipt, " over 2 rows") {
-			t.Errorf("%v hashes no rows:\n%s", args, receipt)
-		}
+	receipt := must(t, "convert", in, dir+"/verified.csv", "--verify", "content")
+	if !strings.Contains(receipt, " over 2 rows") {
+		t.Errorf("--verify content hashes no rows:\n%s", receipt)
+	}
+	must(t, "repartition", dir+"/in", "--format", "csv", "--out", dir+"/in", "--mode", "overwrite")
+	rewritten := slices.Concat(slices.Collect(maps.Values(textsByDirectory(t, dir+"/in")))...)
+	if want := "id,price,shop,note,qty\n1,1.50,a,x,007\n2,2,b,\"y,\"\"z\",\n"; !slices.Equal(rewritten, []string{want}) {
+		t.Errorf("an overwrite in place writes %q, want %q", rewritten, want)
 	}
 	for _, option := range []string{"--verify=content", "--csv-out-delimiter=;"} {
 		if movesAsBytes(t, dir+"/other", []string{"repartition", dir + "/in", option}) {
