@@ -139,8 +139,12 @@ func wantNoPlainRows(t *testing.T, table *deltaDir) {
 		}
 	}
 	if len(files) > 0 && table.url == "" {
-		sluice(t, "compact", table.root).mustExit(t, 4)
-		sluice(t, "repartition", table.root, "--no-shuffle", "--on-bad-file", "skip", "--out", t.TempDir()).mustExit(t, 4)
+		code := 4
+		if _, err := os.Stat(table.root + "/_delta_log"); err == nil {
+			code = 2 // the log is empty, so the table does not exist
+		}
+		sluice(t, "compact", table.root).mustExit(t, code)
+		sluice(t, "repartition", table.root, "--no-shuffle", "--on-bad-file", "skip", "--out", t.TempDir()).mustExit(t, code)
 	}
 }
 
