@@ -90,9 +90,9 @@ var faultNames = [numFaults]string{
 	"no duckdb", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
 	"broken link", "no access", "no route", "file denied", "file gone", "store away", "long outage", "store gone",
-	"foreign 404", "competing passes",
+	"foreign 404",
 	"backfill", "killer plan", "plan waits", "handover", "job timeout",
-	"small scratch",
+	"small scratch", "competing passes",
 }
 
 func (f Fault) String() string { return faultNames[f] }

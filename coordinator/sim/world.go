@@ -205,6 +205,8 @@ func (w *World) stopFaults() {
 		limit *= 2
 	case w.profile.enabled[CompetingPasses]: // and other jobs run between all of them
 		limit *= 4
+	case w.profile.enabled[NoDuckDB]: // one executor can be left with the slow queries of all jobs
+		limit *= 2
 	}
 	w.check.deadline = w.now + limit
 	w.after(limit, func() {

@@ -4,6 +4,7 @@ import collections
 import os
 import random
 import urllib.parse
+import uuid
 from pathlib import Path
 
 import duckdb
@@ -123,4 +124,5 @@ class Files(Writer):
             else:
                 duckdb.from_arrow(table).write_parquet(str(file))
             directory = partition.replace("/", "%2F")
-            output.put(os.path.join(directory, f"other-{own[0].serial}.parquet"), file.read_bytes())
+            name = uuid.uuid5(uuid.NAMESPACE_OID, str(own[0].serial))  # numbers with gaps would be data
+            output.put(os.path.join(directory, f"other-{name}.parquet"), file.read_bytes())
