@@ -303,9 +303,7 @@ func (j *passJob) compareFiles(t *testing.T, name string, several, one *passResu
 	wrong := len(got) > len(want)+more || len(got) < len(want)-more
 	if j.scale == largeScale && !j.combines() && !slices.Contains(j.flags, "--max-rows-per-file") {
 		isSmall := func(size int64) bool { return size < j.target*3/4 }
-		// If the pieces are too large to give even files in one pass, as with text that hardly shrinks, each pass has a
-		// remainder.
-		wrong = wrong || lists.Count(got, isSmall) > max(lists.Count(want, isSmall)*several.Passes, 1) ||
+		wrong = wrong || lists.Count(got, isSmall) > max(lists.Count(want, isSmall), 1) ||
 			slices.Max(got) > max(j.target*5/4, slices.Max(want)*21/20)
 	}
 	if wrong {

@@ -3,20 +3,31 @@ package sink
 import (
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
 
 // Row groups usually end between pieces, whose rows the plan has only estimated. If a table specifies their size, or
 // the job or its table limits their rows, a piece that does not fit is divided. That encodes its rows once more.
+//
+// Files end between pieces, too. So a piece is also divided if it has over 1/coarseShare of a file, as if text shrinks
+// less than the plan expects. Below minCoarseBytes, its parts would mostly consist of headers.
+const (
+	coarseShare    = 3
+	minCoarseBytes = 128 << 10
+)
 
 // partRows returns the rows of the parts into which a piece must be divided; nil if it fits.
 func (a *assembler) partRows(p Piece) (parts []int64) {
 	conf := &a.w.cfg.Conf
-	each := p.Rows
+	size, n := a.w.sizeOf(p), int64(1)
 	if target := conf.RowGroupBytes; conf.ToTable != nil && conf.ToTable.StatedGroupBytes {
-		n := max((a.w.sizeOf(p)+target/2)/target, 1)
-		each = (p.Rows + n - 1) / n
+		n = max((size+target/2)/target, 1)
 	}
+	if target := conf.TargetFileBytes; a.w.records == nil && size > max(target/coarseShare, minCoarseBytes) {
+		n = max(n, size/max(target/model.PiecesPerUnit, minCoarseBytes/model.PiecesPerUnit))
+	}
+	each := (p.Rows + n - 1) / n
 	rows := each
 	if limit := conf.GroupRows(); limit > 0 {
 		rows, each = min(each, limit-a.groupRows), min(each, limit)
