@@ -177,7 +177,9 @@ def write_days(directory: Path, counts: list[int], **options: Any) -> pa.Table:
     ],
     ids=str,
 )
-def test_a_compaction_copies_large_row_groups(counts: list[int], options: list[str], groups: list[int], source: Path) -> None:
+def test_a_compaction_copies_large_row_groups(
+    counts: list[int], options: list[str], groups: list[int], source: Path
+) -> None:
     want = write_days(source, counts, compression="none" if "--compression=snappy" in options else "snappy")
     size = sum(path.stat().st_size for path in source.iterdir())
     receipt_of("compact", source, *options)
