@@ -43,6 +43,8 @@ type CopyRules struct {
 	MaxStored float64
 	Order     Order
 	Buffers   *memory.Buffers
+	// LargeBytes is the size up to which PLAIN pages are copied although they are large, and are then decoded as a whole.
+	LargeBytes int
 	// Sketches gives the pages a sketch. It is set when the first page is accepted, because many columns accept none.
 	Sketches atomic.Bool
 }
@@ -107,7 +109,7 @@ func (c *Copier) takes(d *Decoder, h *Header) bool {
 	if c == nil || (d.codec != c.Codec && d.codec != None) {
 		return false
 	}
-	return h.Uncompressed >= minCopiedBytes && h.Uncompressed < maxCopiedBytes
+	return h.Uncompressed >= minCopiedBytes && h.Uncompressed < max(maxCopiedBytes, c.LargeBytes)
 }
 
 // Dictionary is Decoder.Dictionary. stays reports that stored remains valid while the next pages are read.
@@ -129,6 +131,15 @@ func (c *Copier) Dictionary(d *Decoder, h *Header, stored []byte, stays bool) er
 	return nil
 }
 
+// MayCopy reports whether the place and the size of a page permit a copy. It begins at row first of its chunk. The
+// caller must pass such a page to Begin, even if it is large.
+func (c *Copier) MayCopy(d *Decoder, h *Header, first int64) bool {
+	if c == nil || first < c.From || first+int64(h.NumValues) > c.To || d.isLong(h) {
+		return false
+	}
+	return !d.IsLarge(h) || (h.Uncompressed < c.LargeBytes && c.takes(d, h))
+}
+
 // Begin is Decoder.Begin for a page that begins at row first of its chunk.
 func (c *Copier) Begin(d *Decoder, h *Header, stored []byte, v *vector.Vector, n int, first int64) error {
 	if c == nil {
@@ -137,7 +148,7 @@ func (c *Copier) Begin(d *Decoder, h *Header, stored []byte, v *vector.Vector, n
 	dict := c.dict
 	c.dict = candidate{}
 	end := first + int64(h.NumValues)
-	suitable := first >= c.From && end <= c.To && !d.isLong(h) && !d.IsLarge(h)
+	suitable := c.MayCopy(d, h, first)
 	isCoded := h.Encoding == parquet.Encodings.RLEDict || h.Encoding == parquet.Encodings.PlainDict
 	hasUsualLevels := d.maxDef == 0 || h.Type == DataV2 || h.DefEncoding == parquet.Encodings.RLE
 	switch {

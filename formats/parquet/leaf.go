@@ -219,7 +219,7 @@ func (r *LeafReader) page(n int) error {
 	if err != nil {
 		return err
 	}
-	if r.dec.IsLarge(&h) {
+	if r.dec.IsLarge(&h) && !r.copier.MayCopy(&r.dec, &h, r.src.seen) {
 		return r.beginLarge(&h, size, n)
 	}
 	body, err := r.src.body(&h, size)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import random
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -155,7 +156,7 @@ MANY = 70_000
 
 def write_days(directory: Path, counts: list[int], **options: Any) -> pa.Table:
     directory.mkdir()
-    days = [events(day, count) for day, count in enumerate(counts)]
+    days = [events(day, count).select(["id", "ts", "url"]) for day, count in enumerate(counts)]
     for day, rows in enumerate(days):
         pq.write_table(rows, directory / f"part-{day}.parquet", **options)
     return pa.concat_tables(days)
@@ -189,6 +190,23 @@ def test_a_compaction_copies_large_row_groups(
     if len(groups) > 1 and not options:
         assert file.stat().st_size == pytest.approx(size, rel=0.01)
     assert receipt_of("compact", source, *options)["files_out"] == 0
+
+
+def test_a_compaction_joins_whole_row_groups_and_copies_their_large_pages(source: Path) -> None:
+    source.mkdir()
+    rng, rows = np.random.default_rng(1), 13_000
+    words = np.array([rng.bytes(12).hex() for _ in range(500)])
+    for day in range(16):  # DuckDB writes one page for each chunk, which has 5 MB here
+        texts = [" ".join(some) for some in rng.choice(words, (rows, 15))]
+        table = pa.table({"ts": day * rows + np.arange(rows), "text": texts})
+        copies.with_duckdb(table, source / f"part-{day}.parquet", copies.Style("snappy", 1, random.Random()))
+    want, before = pq.read_table(source), [path.read_bytes() for path in source.iterdir()]
+    receipt_of("compact", source)
+    (file,) = check(source, want)
+    groups = copies.group_rows([file])
+    assert 1 < len(groups) < 4
+    assert [count % rows for count in groups] == [0] * len(groups)
+    assert copied_share(before, [file], "text") > 0.75
 
 
 def test_a_compaction_keeps_the_files_if_a_copied_page_is_damaged(source: Path) -> None:

@@ -45,9 +45,29 @@ func (g Gathering) AppendAll(id uint32, v *vector.Vector) error {
 	return nil
 }
 
+// shiftShare is the part of a piece by which KeepTogether moves a cut at most.
+const shiftShare = 4
+
+// KeepTogether announces the rows of an input row group. A cut among them moves to their nearer end, if that is near,
+// so that their pages can be copied. All leaves must get the same calls, and the store must permit any cut.
+func (g Gathering) KeepTogether(id uint32, rows int64) error {
+	l, p := g.l, &g.l.parts[id]
+	before := l.pieceRows - p.over - p.open.Rows()
+	after := rows - before
+	switch {
+	case after <= 0 || min(before, after) > l.pieceRows/shiftShare:
+	case after <= before:
+		p.over -= after
+	case p.open.Rows() > 0:
+		p.over += before
+		return l.cut(g.s.Hand, p)
+	}
+	return nil
+}
+
 // AppendCopied adds a page to a partition, which then owns its bytes. If the result is false, the caller must append
 // the values instead. A page with a cut in it is not accepted: pieces end at the same rows with and without copied
-// pages, also on executors of other versions.
+// pages.
 func (g Gathering) AppendCopied(id uint32, copied *page.Copied) (bool, error) {
 	p := &g.l.parts[id]
 	room := g.l.pieceRows - p.over - p.open.Rows()

@@ -33,6 +33,7 @@ type leafPart struct {
 	open   block.Open
 	chunks []block.Chunk
 	// over is the number of rows in closed chunks modulo pieceRows: an early seal cuts at any row.
+	// Gathering.KeepTogether changes it to move the next cut.
 	over    int64
 	id      uint32
 	dropped int // the number of chunks before the first one

@@ -31,7 +31,9 @@ func copiesPages(c *model.JobConf) bool {
 
 // enableCopying sets the rules of the leaves whose pages can be copied.
 func (m *mapper) enableCopying() {
-	m.copying = true
+	c := &m.Conf
+	copiesMore := c.Partitioning.InPlace() && c.CopiedBytes > 0 // a compaction that leaves the sizes to Sluice
+	m.copying, m.movesCuts = true, copiesMore && m.rules.AnyCut && c.Spec.MaxRowsPerFile == 0
 	for _, l := range m.leaves {
 		l.ExpectSole(block.Sole{
 			Rows:   min(m.Conf.PieceRows, cmp.Or(m.Rows, m.Conf.PieceRows)),
@@ -42,6 +44,9 @@ func (m *mapper) enableCopying() {
 		})
 		if !isCategory && !m.Conf.RecordInput() { // the sink gives categories a dictionary, and records have no pages
 			l.copyRules = l.CopyRules()
+		}
+		if l.copyRules != nil && copiesMore {
+			l.copyRules.LargeBytes = m.maxPageBytes()
 		}
 	}
 }
@@ -83,6 +88,11 @@ func (u *leafUnit) gatherCopying(ctx context.Context, g pages.Gathering) error {
 		v, to := d.vec, b.Groups[0]
 		if b.first == 0 {
 			next = 0
+			if u.movesCuts && to.Done == 0 {
+				if err := g.KeepTogether(to.ID, b.group.Rows); err != nil {
+					return err
+				}
+			}
 		}
 		next = max(next, b.first+int64(to.Done))
 		appendUpTo := func(row int64) error {

@@ -24,10 +24,10 @@ const (
 	// A row group with minIntactRows rows, three quarters of DuckDB's, is not small for a reader. It stays intact from
 	// 1/smallGroupShare of the default size on.
 	minIntactRows = 90_000
-	// A compaction copies a row group whose chunks have minCompactedChunk on average. With smaller ones, DuckDB and Polars
-	// scan a file over a quarter slower than with new row groups. It also needs 1/compactedShare of the default size, so
-	// that the next compaction does not take the file for one with tiny row groups.
-	minCompactedChunk = 256 << 10
+	// A compaction also copies a smaller row group whose chunks have minCompactedChunk on average. With smaller ones,
+	// DuckDB and Polars scan a file over a quarter slower than with new row groups. It needs 1/compactedShare of the
+	// default size, so that the next compaction does not take the file for one with tiny row groups.
+	minCompactedChunk = 1 << 20
 	compactedShare    = 5
 	// minAloneBytes is the size from which a row group that is a whole partition saves enough time to be copied.
 	minAloneBytes = 1 << 20
@@ -114,7 +114,7 @@ func mostIntact(c *model.JobConf) int64 {
 
 // leastCompacted returns the size of the smallest row group that stays intact in a compaction.
 func leastCompacted(c *model.JobConf, leaves int) int64 {
-	return max(int64(leaves)*minCompactedChunk, c.RowGroupBytes/compactedShare)
+	return min(max(int64(leaves)*minCompactedChunk, c.RowGroupBytes/compactedShare), c.RowGroupBytes*minStoredThirds/3)
 }
 
 // KeepsSize reports whether a compaction copies all of a row group as it is stored, so that a plan need not encode it

@@ -67,6 +67,7 @@ type mapper struct {
 	// sorter is nil until rows need an order.
 	sorter        *sorter
 	copying       bool                  // see copied.go
+	movesCuts     bool                  // pieces end between the row groups of the input, if they can
 	verdicts      map[chunkKind]verdict // only the feed uses it; see intact.go
 	pausedReaders pausedReaders
 	collected     parallel.Spares[block.Collected] // memory for the rows of one leaf

@@ -114,12 +114,12 @@ class Written(Dataset):
 
 
 def compacts(seed: int) -> bool:
-    return seed % 3 == 0
+    return seed % 4 == 0
 
 
 def draw_data(seed: int, writers: list[Writer]) -> Written:
     """Most files are large and belong to one partition. One is small, and one has rows of two partitions."""
-    num_bytes = (48 if compacts(seed) else 6) * MILLION  # a compaction copies only with the default size of row groups
+    num_bytes = (96 if compacts(seed) else 6) * MILLION  # a compaction copies only with the default size of row groups
     data, rng = generate(seed, num_bytes), random.Random(f"copies {seed}")
     ends = sorted([*((i + rng.uniform(-0.15, 0.15)) / 4 for i in (1, 2, 3)), rng.random(), 1.0])
     parts = pc.greater_equal(data.rows[ID], round(rng.choice([ends[1], 0.6]) * len(data.rows))).cast(pa.int32())
