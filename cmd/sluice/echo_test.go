@@ -13,7 +13,7 @@ import (
 func TestAStoreThatRepeatsATokenDoesNotMakeUsPrintIt(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
-		fmt.Fprintf(w, "<Error><Code>AccessDenied</Code><Message>not valid: %s</Message></Error>",
+		_, _ = fmt.Fprintf(w, "<Error><Code>AccessDenied</Code><Message>not valid: %s</Message></Error>",
 			r.Header.Get("X-Amz-Security-Token"))
 	}))
 	defer server.Close()

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/testpart"
@@ -107,6 +108,8 @@ func openSample(t *testing.T, archive string, out sampleOutput) *sample {
 		switch token := header.PAXRecords["SLUICE.token"]; {
 		case place == "catalog":
 			s.check(catalog.Register(name, content))
+		case place == "disk" && strings.HasSuffix(name, ".draft"):
+			writeFile(t, s.draftOfThisBoot(filepath.Join(s.disk, name)), string(content))
 		case place == "disk":
 			writeFile(t, filepath.Join(s.disk, name), string(content))
 		case strings.HasSuffix(name, "_alive"), strings.Contains(name, "/claim-"):
@@ -119,8 +122,20 @@ func openSample(t *testing.T, archive string, out sampleOutput) *sample {
 	}
 }
 
-// onThisHost changes the host in the heartbeat of a killed job, which is the only change to a sample. A process of
-// another host counts as dead only after it was watched for publish.ClaimTimeout.
+// draftOfThisBoot returns the name that the draft of a journal would have now. Those of other boots are not read.
+func (s *sample) draftOfThisBoot(path string) string {
+	path = regexp.MustCompile(`\.\w{8}\.draft$`).ReplaceAllString(path, "")
+	s.check(os.MkdirAll(filepath.Dir(path), 0o755))
+	draft, err := journal.NewDraft(path)
+	s.check(err)
+	s.check(draft.Close())
+	names, err := filepath.Glob(path + ".*.draft")
+	s.check(err)
+	return names[0]
+}
+
+// onThisHost changes the host in the heartbeat of a killed job, the only change to the content of a sample. A process
+// of another host counts as dead only after it was watched for publish.ClaimTimeout.
 func (s *sample) onThisHost(heartbeat []byte) string {
 	host, err := json.Marshal(publish.ThisProcess().Host)
 	s.check(err)

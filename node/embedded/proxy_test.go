@@ -58,7 +58,7 @@ func behindAProxy(t *testing.T, step, answers int) {
 					met, r.lake.Faults = r.lake.Requests() > first, nil
 					got := r.mustRun(model.JobSpec{Input: []string{r.spec.Out}, Catalog: r.spec.Catalog,
 						Out: "s3://lake/copy", NoShuffle: true})
-					if got.RowsIn != job.rows || int64(got.FilesIn) != job.files {
+					if got.RowsIn != job.rows || got.FilesIn != job.files {
 						t.Errorf("got %d rows in %d files, want %d in %d", got.RowsIn, got.FilesIn, job.rows, job.files)
 					}
 				})

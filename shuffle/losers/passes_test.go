@@ -36,10 +36,12 @@ func TestPassesDecideAsAMapDoes(t *testing.T) {
 			for len(stored.all()) < 1500 || len(added.all()) < 1500 {
 				added, stored = randomDataset(t, r, 500, 500, key, false), randomDataset(t, r, 500, 500, key, true)
 			}
-			if rule == StoredOnly {
+			switch rule {
+			case StoredOnly:
 				added = dataset{}
-			} else if rule == Newest {
+			case Newest:
 				added.markDeletes(key)
+			default:
 			}
 			all := append(stored.all(), added.all()...)
 			want := decideByMap(rule, key, all)

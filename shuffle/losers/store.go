@@ -134,7 +134,7 @@ func (s *store) clear() error {
 	p, err := s.place(context.Background())
 	switch {
 	case err != nil, p.Shared && p.Remove == nil:
-		return nil // without an area there are no files, and its error is reported already
+		return nil //nolint:nilerr // without an area there are no files, and its error is reported already
 	case p.Shared:
 		return p.Remove()
 	}

@@ -33,7 +33,7 @@ func TestOnlyARefusalLosesTheCredentialsOfItsRequest(t *testing.T) {
 		if r.URL.Path == "/refused" {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
-		fmt.Fprintln(w, r.Header, r.URL, string(form), password)
+		_, _ = fmt.Fprintln(w, r.Header, r.URL, string(form), password)
 	}))
 	defer server.Close()
 	client := &http.Client{Transport: Transport{&http.Transport{}}}
