@@ -195,11 +195,11 @@ def test_a_compaction_copies_large_row_groups(
 def test_a_compaction_joins_whole_row_groups_and_copies_their_large_pages(source: Path) -> None:
     source.mkdir()
     rng, rows = np.random.default_rng(1), 13_000
-    words = np.array([rng.bytes(12).hex() for _ in range(1200)])
-    for day in range(16):  # DuckDB writes one page for each chunk, which has 5 MB here
+    words = np.array([rng.bytes(12).hex() for _ in range(30_000)])
+    for day in range(12):  # DuckDB writes one page for each chunk, which has 5 MB here
         texts = [" ".join(some) for some in rng.choice(words, (rows, 15))]
         table = pa.table({"ts": day * rows + np.arange(rows), "text": texts})
-        copies.with_duckdb(table, source / f"part-{day}.parquet", copies.Style("snappy", 1, random.Random()))
+        copies.with_duckdb(table, source / f"part-{day}.parquet", copies.Style("zstd", 1, random.Random()))
     want, before = pq.read_table(source), [path.read_bytes() for path in source.iterdir()]
     receipt_of("compact", source)
     (file,) = check(source, want)
