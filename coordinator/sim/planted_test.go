@@ -12,13 +12,14 @@ import (
 // rareRuns has the kind of run for bugs that only few of its seeds show. Among runs of all kinds, any change of the
 // random numbers would decide whether a thousand seeds are enough.
 var rareRuns = map[planted.Bug]Options{
-	planted.WaveFailsJobs:     {Only: []Fault{SpotWave}, Executors: leastIsolated},
-	planted.NeverSettled:      {Only: []Fault{LongOutage}},
-	planted.NobodyGivesWay:    {Only: []Fault{TightScratch}},
-	planted.ReducersUnlimited: {Only: []Fault{TightScratch}},
-	planted.LargeJobsPass:     {Only: []Fault{CompetingPasses}},
-	planted.OutgrownJobsPass:  {Only: []Fault{CompetingPasses}},
-	planted.FixedPatience:     {Only: []Fault{CompetingPasses}},
+	planted.WaveFailsJobs:      {Only: []Fault{SpotWave}, Executors: leastIsolated},
+	planted.NeverSettled:       {Only: []Fault{LongOutage}},
+	planted.SkippedUnconfirmed: {Only: []Fault{FileDenied}, Executors: leastIsolated},
+	planted.NobodyGivesWay:     {Only: []Fault{TightScratch}},
+	planted.ReducersUnlimited:  {Only: []Fault{TightScratch}},
+	planted.LargeJobsPass:      {Only: []Fault{CompetingPasses}},
+	planted.OutgrownJobsPass:   {Only: []Fault{CompetingPasses}},
+	planted.FixedPatience:      {Only: []Fault{CompetingPasses}},
 }
 
 // TestPlantedBugsAreFound requires that the simulation finds each bug in package planted within a thousand seeds.
