@@ -38,7 +38,7 @@ func TestBuffersCountAgainstTheLimit(t *testing.T) {
 
 // TestSmallLimitsAreEnough has the smallest memory limit that the program accepts, and others below 512 MiB.
 func TestSmallLimitsAreEnough(t *testing.T) {
-	for mib, want := range map[int64]int64{128: 64, 160: 64, 256: 84, 512: 256, 1024: 512} {
+	for mib, want := range map[int64]int64{128: 64, 160: 64, 256: 64, 384: 160, 512: 256, 1024: 512} {
 		if got := AttemptMemory(mib << 20); got>>20 < want || got>>20 > want+2 {
 			t.Errorf("a limit of %d MiB: attempts have %d MiB, want %d", mib, got>>20, want)
 		}

@@ -112,7 +112,7 @@ func Threads(wanted int, limit int64) (threads int, note string) {
 // than half below 512 MiB, but never less than an executor requires.
 func AttemptMemory(limit int64) int64 {
 	const fixed = 128 << 20 // the program, and the states of codecs
-	return max(min(limit/2, (limit-fixed)/3*2), executor.MinMemory)
+	return max(min(limit/2, limit/4*3-fixed), executor.MinMemory)
 }
 
 // Machine returns what a process with some threads and a memory limit offers to its tasks.
