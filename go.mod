@@ -14,6 +14,7 @@ require (
 	github.com/aws/aws-sdk-go-v2 v1.51.2 // signing and endpoints of S3; its retries and transfer manager are off
 	github.com/aws/aws-sdk-go-v2/config v1.34.3 // credentials and regions of S3
 	github.com/aws/aws-sdk-go-v2/credentials v1.22.3 // roles, and detecting that there are no credentials
+	github.com/aws/aws-sdk-go-v2/service/glue v1.177.0 // the tables and partitions of --catalog glue
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.3 // single requests to S3
 	github.com/aws/aws-sdk-go-v2/service/sts v1.57.3 // the role of a catalog's s3.role-arn
 	github.com/aws/smithy-go v1.33.0 // errors and middleware of the S3 client

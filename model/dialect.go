@@ -25,6 +25,8 @@ type Dialect struct {
 	NullWords bool `json:"null_words,omitempty"`
 	// AnyCase states that the names in JSON objects match the columns and fields in upper or lower case.
 	AnyCase bool `json:"any_case,omitempty"`
+	// IgnoreExtra states that JSON objects can have further fields, which are no part of their table.
+	IgnoreExtra bool `json:"ignore_extra,omitempty"`
 	// Trim is which spaces around a field are no part of it: "leading" or "both".
 	Trim string `json:"trim,omitempty"`
 	// Null are texts that mean null in every column, instead of the empty text.

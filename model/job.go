@@ -125,10 +125,11 @@ type JobSpec struct {
 	// SingleFile makes Out one file, whose ending selects the format. Such a job runs in one process.
 	SingleFile bool `json:"single_file,omitempty"`
 
-	// Catalog is the Iceberg catalog of the inputs and the output that begin with TablePrefix: a URI, or a name from the
+	// Catalog is the catalog of the inputs and the output that begin with TablePrefix: a URI, "glue", or a name from the
 	// configuration of the process that plans the job.
 	Catalog string `json:"catalog,omitempty"`
-	// OutTable is the table in Catalog that the job writes. Normalize sets Out from it.
+	// OutTable is the table in Catalog that the job writes. Normalize sets Out from it, unless that is the location of
+	// a directory in Glue.
 	OutTable string `json:"out_table,omitempty"`
 	// AsOf selects the state of the tables in the input: a snapshot, a version, a tag, a branch or a time.
 	AsOf string `json:"as_of,omitempty"`
@@ -401,7 +402,7 @@ func (s *JobSpec) Normalize() {
 	s.Compression = CodecName(s.Compression)
 	s.OnBadFile = cmp.Or(s.OnBadFile, BadFileFail)
 	s.Verify = cmp.Or(s.Verify, VerifyRows)
-	if s.Delta || s.SingleFile { // see HasOwnFormat
+	if s.Delta || s.SingleFile || s.OutTable != "" { // see HasOwnFormat
 		setDefault(s, formatKey, &s.Format, FormatParquet)
 	}
 	s.Format = cmp.Or(s.Format, FormatParquet)

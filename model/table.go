@@ -15,6 +15,8 @@ type TableFormat string
 const (
 	TableIceberg TableFormat = "iceberg"
 	TableDelta   TableFormat = "delta"
+	// TableHive is a directory of files whose columns and partitions are in Glue.
+	TableHive TableFormat = "hive"
 )
 
 // TableReading specifies how a task reads the files of a table. Here and in the other types for tasks, a value is in
@@ -147,6 +149,8 @@ type TableWriting struct {
 	Hashed *HashedPaths `json:"hashed,omitempty"`
 	// Lengths are the limits for texts in new rows.
 	Lengths []LeafLength `json:"lengths,omitempty"`
+	// AnyZone states that the table has one type for timestamps with and without a zone, and takes the latter for UTC.
+	AnyZone bool `json:"any_zone,omitempty"`
 	// HasDeletes lets new rows be null in required top-level columns, where they are then read as zeros. The search has
 	// shown that these rows are deletes, so masks leave them out.
 	HasDeletes bool `json:"has_deletes,omitempty"`

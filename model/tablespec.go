@@ -65,8 +65,9 @@ func (s *JobSpec) validateTables(bad func(field, format string, a ...any)) {
 	switch {
 	case s.OutTable == "":
 	case s.Catalog == "":
-		bad("catalog", "the catalog of the table %s is missing: give its URI, or its name in .pyiceberg.yaml", s.OutTable)
-	case s.Out != TablePrefix+s.OutTable:
+		bad("catalog", "the catalog of the table %s is missing: give glue, its URI, or its name in .pyiceberg.yaml",
+			s.OutTable)
+	case s.Out != TablePrefix+s.OutTable && !strings.Contains(s.Out, "://"): // that is the location of a table in Glue
 		bad("out_table", "a job has one output: remove it, or --out")
 	}
 	if strings.ContainsAny(s.Catalog, "@?#") {
@@ -74,7 +75,7 @@ func (s *JobSpec) validateTables(bad func(field, format string, a ...any)) {
 			"put the catalog and its secrets into .pyiceberg.yaml or PYICEBERG_CATALOG__* variables, and give its name")
 	}
 	if _, inCatalog := s.InCatalog(s.Out); inCatalog && s.Format != FormatParquet {
-		bad("format", "Sluice writes Parquet files to an Iceberg table: remove it")
+		bad("format", "Sluice writes Parquet files to a table in a catalog: remove it")
 	}
 	_, expires := s.Expires()
 	switch {

@@ -231,6 +231,9 @@ type Writing struct {
 	SortOrders []SortOrder `json:"sort_orders,omitempty"`
 	// ToTable is set if the files are added to a table.
 	ToTable *TableWriting `json:"to_table,omitempty"`
+	// RowRules has the fields of ToTable that apply to the new rows of a table in Glue, whose files are those of a
+	// directory.
+	RowRules *TableWriting `json:"row_rules,omitempty"`
 	// Copied are the columns of CSV files that get the cells of the input.
 	Copied []CopiedColumn `json:"copied,omitempty"`
 	// Joined are the columns of CSV files that tasks move as bytes. The schemas of the plan do not have them.

@@ -90,11 +90,18 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	case err != nil:
 		return err
+	}
+	all := listed.Old
+	inGlue, err := p.register(ctx, &listed)
+	if err = cmp.Or(err, inGlue.refuseElsewhere(p)); err != nil {
+		return err
+	}
+	switch {
 	case listed.Out == "": // the job can still replace a single file
 		notes, err := p.checkLoss(ctx, fsys, listed, &j.Replacement)
 		j.Notes = append(j.Notes, notes...)
 		return err
-	case p.missesFiles(listed.Old):
+	case p.missesFiles(all):
 		return changedSinceQueries(&p.Job)
 	case listed.Markers != nil:
 		fsys.KnowMarkers(listed.Out, *listed.Markers)
@@ -117,6 +124,9 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	}
 	j.Notes = append(j.Notes, notes...)
+	if err := inGlue.addTo(j, &p.Job); err != nil {
+		return err
+	}
 	if err := r.watchNeighbours(ctx, fsys, p); err != nil {
 		return err
 	}

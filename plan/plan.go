@@ -2,6 +2,7 @@
 // itself, in one process and on a coordinator. These are its steps:
 //
 //	compiled     translates the JobSpec. No later step knows a verb or a mode.
+//	             It also asks Glue where a table is.
 //	history.go   reads the keys and the version of the read list that earlier jobs have left in the output.
 //	output       finds out whether the output is a directory, a bucket or a table, and what it contains.
 //	input        chooses the files that the job reads.
@@ -14,6 +15,7 @@
 //	tasks        divides the work, for the memory and the slots that there are.
 //	claim.go     claims and lists the output, guards it (output/guard), decides what goes (output/replace), and
 //	             refuses to lose what the user has not asked to remove (output/loss).
+//	registration.go compares the job with its table in Glue.
 //	protection.go chooses the keys and tags of the new files in a store.
 //
 // Invariants:
@@ -32,6 +34,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"time"
 
@@ -46,6 +49,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input"
 	"github.com/sluice-engine/sluice/plan/input/compact"
+	"github.com/sluice-engine/sluice/plan/input/landing"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/describe"
@@ -126,7 +130,9 @@ type Request struct {
 	// AnyOutput plans a job that needs an empty directory as if it had one, as `sluice plan` does.
 	AnyOutput bool
 
-	typed *model.JobSpec // with the paths as the user wrote them, for commands in warnings
+	// isLocated states that the output has another name in the job than in its plan.
+	isLocated bool
+	typed     *model.JobSpec // with the paths as the user wrote them, for commands in warnings
 }
 
 // Plan is a prepared job.
@@ -162,19 +168,19 @@ var errKeepsNames = errors.New("the job keeps the names of files")
 // Prepare plans a normalized job. If another job has the output, the error is a conflict with Busy set. After an error
 // nothing of the job is left.
 func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err error) {
-	job, err := compiled.At(spec, cmp.Or(r.Submitted, clock.Now(ctx)))
+	named, err := compiled.At(spec, cmp.Or(r.Submitted, clock.Now(ctx)))
 	if err != nil {
 		return nil, err
 	}
-	r.typed = &spec
-	job.OwnInputs, job.File = listing.OwnInputs(&job), r.File.Path
-	if err := guard.OwnInputs(&job); err != nil {
-		return nil, err
-	}
-	if job.Limit > 0 { // one task must count all rows
+	r.typed, named.File = &spec, r.File.Path
+	if named.Limit > 0 { // one task must count all rows
 		r.Execution = model.ExecutionFused
 	}
 	for range maxPlans {
+		var job compiled.Job
+		if job, err = r.locate(ctx, named); err != nil {
+			return nil, err
+		}
 		if p, err = r.prepare(ctx, job); errors.Is(err, errKeepsNames) {
 			job.NoShuffle = true
 			p, err = r.prepare(ctx, job)
@@ -194,9 +200,25 @@ func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err e
 		return nil, err
 	}
 	f := model.Failf(model.ReasonConflict, "%w: use --wait to begin after them, or choose another --out",
-		publish.InUse("output "+job.Out+" is being written by other jobs"))
+		publish.InUse("output "+named.Out+" is being written by other jobs"))
 	f.Busy = true
 	return nil, f
+}
+
+// locate finds the output of a job, and the inputs of its queries that are this output.
+func (r *Request) locate(ctx context.Context, named compiled.Job) (compiled.Job, error) {
+	job, err := named.Locate(ctx, r.Files(ctx))
+	if err != nil {
+		return job, err
+	}
+	if job.Glue != nil && job.HasReadList() && job.ReadList == "" {
+		if err := r.Guard.CheckOutput(landing.Dir(job.Out, "")); err != nil {
+			return job, fmt.Errorf("the read list needs another place (--read-list): %w", err)
+		}
+	}
+	r.isLocated = job.Out != named.Out || job.Glue != nil
+	job.OwnInputs = listing.OwnInputs(&job)
+	return job, guard.OwnInputs(&job)
 }
 
 // Look runs the steps up to the survey, for a caller that reads the rows itself. r needs no Job.
@@ -293,6 +315,8 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history, s
 	}
 	if r.Result != nil {
 		p.Tasks.Options = new(job.FromStaged(r.Result.RowsDir(), nil)).ForTasks()
+	} else if r.isLocated {
+		p.Tasks.Options = job.Spec()
 	}
 	if r.Claimer != nil {
 		p.neighbours, err = p.NeighboursToCompare(ctx)

@@ -26,7 +26,7 @@ func (a *app) newCompact() *cobra.Command {
 splits files of twice that size, and rewrites files with many tiny row groups. Sorted files stay sorted. Use --dry-run
 to see which files would change, and why.
 
-DIR is a directory or a Delta table. With --catalog, it is the name of an Iceberg table, such as db.events. Other
+DIR is a directory or a Delta table. With --catalog, it is the name of an Iceberg or Glue table, such as db.events. Other
 programs can keep adding files while the command runs.
 
 In a plain directory, Sluice deletes the old files, so a query that runs at that moment can fail or see rows twice. A

@@ -22,7 +22,7 @@ func (a *app) newDelete() *cobra.Command {
 the condition is null. Sluice rewrites only the files that contain such rows, checks the new files, and commits them
 together.
 
-DIR is a directory of Parquet files or a Delta table. With --catalog, it is the name of an Iceberg table, such as
+DIR is a directory of Parquet files or a Delta table. With --catalog, it is the name of an Iceberg or Glue table, such as
 db.events.
 
 In a plain directory you cannot undo a delete, so try it with --dry-run first. In a table, earlier snapshots still

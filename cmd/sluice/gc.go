@@ -24,7 +24,7 @@ func (a *app) newGC() *cobra.Command {
 		Use: "gc DIR [flags]", Short: "Clean up after jobs that crashed or were killed",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
 		Long: `Cleans up after Sluice jobs that crashed or were killed while writing to DIR or below it. DIR is a
-directory or a URL. With --catalog, it is the name of an Iceberg table.
+directory or a URL. With --catalog, it is the name of an Iceberg or Glue table.
 
 If a job died in the middle of its commit, gc completes or rolls back that commit, so that you have either the old
 data or the new data. It also deletes the temporary files of dead jobs once they are older than --older-than. After

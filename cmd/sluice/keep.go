@@ -34,7 +34,7 @@ func (a *app) newKeep() *cobra.Command {
 one round of this work, or repeats it with --every. Start with --dry-run, which prints a health report with the worst
 table first.
 
-TARGET is a directory, a Delta table, or a pattern for Iceberg tables in --catalog, such as 'table:sales.*'. To leave
+TARGET is a directory, a Delta table, or a pattern for the tables in --catalog, such as 'table:sales.*'. To leave
 a table alone, use --exclude or set its property sluice.keep=false.
 
 Sluice compacts a partition once it has received no new file for an hour (--compact-after), or once it has 50 small

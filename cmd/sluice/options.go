@@ -223,7 +223,7 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 const operatorsHelp = "You can use =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or and not. Times are in UTC unless you add an offset, such as +02:00"
 
 // catalogHelp describes --catalog.
-const catalogHelp = "find Iceberg tables in `CATALOG`: a REST or SQLite URI, or a catalog name from your pyiceberg configuration"
+const catalogHelp = "find tables in `CATALOG`: glue for AWS Glue, the REST or SQLite URI of an Iceberg catalog, or a catalog name from your pyiceberg configuration"
 
 // asOfHelp describes --as-of.
 const asOfHelp = "time travel: read tables as of `STATE`, which is a timestamp, a Delta version, or an Iceberg snapshot id, tag or branch"
@@ -240,7 +240,7 @@ func (j *jobFlags) bindTables(c *cobra.Command) {
 
 // bindOutTable defines the flags for an output that is a table.
 func (j *jobFlags) bindOutTable(c *cobra.Command) {
-	j.option(c, sectionFiles, "out_table", "write to the Iceberg table `NAME`, such as db.events; needs --catalog")
+	j.option(c, sectionFiles, "out_table", "write to the table `NAME` in --catalog, such as db.events; in Glue, --format parquet and --out URL create a table of plain files")
 	j.bindDeltaCommits(c)
 }
 

@@ -46,7 +46,7 @@ func (a *app) newRepartition() *cobra.Command {
 size. The new files appear only after all of them are written.
 
 INPUT is a file, a directory, a quoted glob, a Delta table or a URL (s3://, gs://, az://, abfss://). DIR is a
-directory, a Delta table or such a URL. For Iceberg, pass --catalog, and read table:db.events or write --out-table
+directory, a Delta table or such a URL. For Iceberg or Glue, pass --catalog, and read table:db.events or write --out-table
 db.events.
 
 Pass - as INPUT to read CSV, NDJSON, Avro or an Arrow stream from a pipe. If the program that feeds the pipe crashes,

@@ -21,7 +21,7 @@ func (a *app) newStatus() *cobra.Command {
 reports problems such as conflicting types, mixed formats and damaged files, and shows which partitions need
 ` + "`sluice compact`" + `. If you load DIR with --new, it also shows which input files were loaded or skipped.
 
-DIR is a directory or a URL. With --catalog, it is the name of an Iceberg table. For a single Parquet file, you get
+DIR is a directory or a URL. With --catalog, it is the name of an Iceberg or Glue table. For a single Parquet file, you get
 its row groups and column statistics.
 
 The command reads only metadata and samples, and changes nothing. It exits with 0 even if it finds problems, unless

@@ -56,8 +56,8 @@ func checkTables(s *model.JobSpec) error {
 	}
 	for _, path := range named {
 		if s.Catalog == "" && isMissing(path) {
-			return &model.SpecError{Field: "catalog", Problem: path + " is an Iceberg table, so it needs a catalog: give " +
-				"the URI of the catalog, or the name that it has in .pyiceberg.yaml"}
+			return &model.SpecError{Field: "catalog", Problem: path + " is a table, so it needs a catalog: give " +
+				"glue, the URI of an Iceberg catalog, or the name that it has in .pyiceberg.yaml"}
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func checkDirectory(arg string) error {
 	if strings.Contains(arg, "/") || !strings.Contains(arg, ".") || !isMissing(arg) {
 		return nil
 	}
-	return usagef("the directory %s does not exist; if it is the name of an Iceberg table, give --catalog", arg)
+	return usagef("the directory %s does not exist; if it is the name of a table, give --catalog", arg)
 }
 
 func isMissing(path string) bool {

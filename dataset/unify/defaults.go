@@ -22,6 +22,9 @@ func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name stri
 	m.hasDeletes = to.HasDeletes
 	for i := range m.leaves {
 		l := &m.leaves[i]
+		if to.AnyZone && l.nulls && l.from != nil && isTimestamp(l.from) && isTimestamp(l.column) {
+			l.ignoreZone()
+		}
 		if l.lacked == nil || l.constant != nil {
 			continue
 		}
@@ -42,6 +45,18 @@ func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name stri
 		}
 	}
 	return m.limitLengths(want, to.Lengths, name)
+}
+
+func isTimestamp(c *schema.Column) bool {
+	m := momentOf(c.LogicalType(), c.PhysicalType())
+	return m.unit > 0 && !m.date && !m.ofDay
+}
+
+// ignoreZone lets a leaf take the timestamps of its source, of which only one of the two states that they are in UTC.
+func (l *leaf) ignoreZone() {
+	if c, ok := promotion(l.from, l.column); ok {
+		l.nulls, l.convert, l.fits = false, c.convert, c.fits
+	}
 }
 
 // omit treats columns as if the file lacked them.

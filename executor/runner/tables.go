@@ -192,7 +192,7 @@ func (r *attempt) tableConf(conf model.JobConf, dir string) (model.JobConf, erro
 	conf.Format = ""
 	conf.Compression = ""
 	conf.SortBy, conf.SortOrders = nil, nil
-	conf.ToTable = nil // it describes the result of the program
+	conf.ToTable, conf.RowRules = nil, nil // they describe the result of the program
 	if r.Program.Command != "" {
 		conf.Format, conf.Compression = model.FormatArrow, "none"
 	}

@@ -80,7 +80,7 @@ func (o Options) With(d *model.Dialect) Options {
 	}
 	o.Encoding = cmp.Or(d.Encoding, o.Encoding)
 	o.Arrangement, o.Rows = d.JSON, d.Rows
-	o.AnyCase = d.AnyCase
+	o.AnyCase, o.IgnoreExtra = d.AnyCase, o.IgnoreExtra || d.IgnoreExtra
 	o.DateFormat = cmp.Or(o.DateFormat, d.DateFormat)
 	o.TimestampFormat = cmp.Or(o.TimestampFormat, d.TimestampFormat)
 	return o

@@ -69,6 +69,14 @@ func formatOf(t *sqltype.Table) (model.Format, error) {
 	return f, nil
 }
 
+// TextFormat returns the format of a table whose files are CSV or JSON, and "" for any other table.
+func TextFormat(t *sqltype.Table) model.Format {
+	if f, err := formatOf(t); err == nil && f != other {
+		return f
+	}
+	return ""
+}
+
 // Reading returns how the statement of a schema reads files of a format. It says nothing if it describes files of
 // another format, as that of a job's output does. The error names a clause that Sluice cannot follow.
 func (s *Schema) Reading(input model.Format) (Reading, error) {
@@ -88,6 +96,7 @@ func (s *Schema) Reading(input model.Format) (Reading, error) {
 		c.out.Complete = stated != ""
 		err = c.ofCSV()
 	case model.FormatNDJSON:
+		c.out.Dialect.IgnoreExtra = s.InCatalog
 		err = c.ofJSON()
 	}
 	if err != nil || stated == "" { // it may be a statement of a database, whose options are not about files

@@ -24,6 +24,8 @@ type Schema struct {
 	Parquet *schema.Schema
 	// Table has the clauses of a statement; nil for the other forms.
 	Table *sqltype.Table
+	// InCatalog states that Table is what the input is, and not a description of it that may lack a field.
+	InCatalog bool
 }
 
 // Read reads a schema file. The ending of its name determines the kind:

@@ -56,6 +56,8 @@ type Replacement struct {
 	Supersedes bool `json:"supersedes,omitempty"`
 	// Neighbours is set if it is a conflict that files next to the output come to differ from the new ones.
 	Neighbours *Neighbours `json:"neighbours,omitempty"`
+	// Registration is set if the output is the directory of a table in Glue.
+	Registration *Registration `json:"registration,omitempty"`
 	// NumListed is the number of all files of the output. It shows what another listing costs.
 	NumListed int `json:"listed,omitempty"`
 }

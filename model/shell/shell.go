@@ -89,7 +89,7 @@ func options(s model.JobSpec) iter.Seq2[string, []string] {
 		s, usual = s.WithoutDefaults(), usual.WithoutDefaults()
 	}
 	s.Input = nil
-	if s.OutTable != "" {
+	if s.Out == model.TablePrefix+s.OutTable {
 		s.Out = ""
 	}
 	return func(yield func(string, []string) bool) {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/sluice-engine/sluice/coordinator"
+	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/readfs"
@@ -53,6 +54,8 @@ type finding struct {
 	optedOut bool
 	// exclusions are the texts of those that match the table, or a part of it.
 	exclusions []string
+	// dir is the directory of plain files or of a Delta table, which can have a name in Glue.
+	dir string
 	// ref is zero for plain files. places are the directories in which jobs can delete files.
 	ref    locate.Ref
 	places []string
@@ -154,8 +157,9 @@ func (e *examination) withFiles(ctx context.Context, do func(context.Context) er
 
 func (e *examination) run(ctx context.Context) error {
 	if name, inCatalog := strings.CutPrefix(e.Name, model.TablePrefix); inCatalog {
-		return e.table(ctx, locate.Ref{Format: model.TableIceberg, Name: name})
+		return e.inCatalog(ctx, name)
 	}
+	e.dir = e.Name
 	if info, err := vfs.OS.Stat(e.Name); err == nil && !info.IsDir() {
 		e.gone = fmt.Errorf("%s is a file: give its directory", e.Name)
 		return nil
@@ -176,6 +180,32 @@ func (e *examination) run(ctx context.Context) error {
 	case e.optedOut:
 		return nil
 	}
+	return e.directory(ctx)
+}
+
+// inCatalog is run for the table with a name.
+func (e *examination) inCatalog(ctx context.Context, name string) error {
+	job, err := compiled.Located(ctx, e.fsys, e.jobFor(e.Name, model.TableIceberg))
+	if err == nil && job.Glue != nil {
+		err = job.Glue.CheckOutput()
+	}
+	switch _, isIceberg := job.InCatalog(job.Out); {
+	case errors.Is(err, glue.ErrUnsupported): // a database of Glue has tables of all kinds
+		e.gone = err
+		return nil
+	case err != nil:
+		return err
+	case isIceberg:
+		return e.table(ctx, locate.Ref{Format: model.TableIceberg, Name: name})
+	}
+	if e.dir = job.Out; job.Glue == nil {
+		return e.table(ctx, locate.DeltaAt(e.dir))
+	}
+	e.optedOut = e.optedOut || strings.EqualFold(strings.TrimSpace(job.Glue.Statement.Properties[OptOutProperty]), "false")
+	if e.optedOut {
+		return nil
+	}
+	e.Location = e.dir
 	return e.directory(ctx)
 }
 
@@ -211,18 +241,18 @@ func (e *examination) noteEnded(left []publish.Leftover, err error) {
 
 func (e *examination) directory(ctx context.Context) error {
 	e.Format, e.job = formatDirectory, e.jobFor(e.Name, "")
-	e.places = slices.Compact([]string{e.Name, table.RealPath(e.Name)})
+	e.places = slices.Compact([]string{e.dir, table.RealPath(e.dir)})
 	if err := e.turns.Acquire(ctx, 1); err != nil {
 		return err
 	}
 	defer e.turns.Release(1)
-	markers, err := readfs.Markers(ctx, e.fsys, e.Name)
+	markers, err := readfs.Markers(ctx, e.fsys, e.dir)
 	if err != nil {
 		return err
 	}
 	// A publication that was interrupted shows old and new files. Any job would end it first, but none may be due.
 	if markers.Claimed && !e.o.DryRun {
-		e.noteEnded(work.Collect(ctx, vfs.OS, e.Name, "", e.sweep()))
+		e.noteEnded(work.Collect(ctx, vfs.OS, e.dir, "", e.sweep()))
 		if err := e.fsys.Close(); err != nil { // it has listings from before
 			return err
 		}
@@ -238,7 +268,7 @@ func (e *examination) selectInDirectory(ctx context.Context) error {
 	if err := e.selectFiles(ctx); err != nil {
 		return err
 	}
-	if _, err := vfs.OS.Stat(e.Name); e.Files == 0 && err != nil {
+	if _, err := vfs.OS.Stat(e.Name); e.Files == 0 && err != nil && e.dir == e.Name {
 		e.gone = e.noDirectory()
 	}
 	return nil
@@ -247,7 +277,7 @@ func (e *examination) selectInDirectory(ctx context.Context) error {
 func (e *examination) table(ctx context.Context, ref locate.Ref) (err error) {
 	e.Format, e.job = string(ref.Format), e.jobFor(e.Name, ref.Format)
 	e.ref = ref
-	if e.o.DryRun && !e.job.AssumeSafeWriters && ref.Format == model.TableDelta && strings.HasPrefix(e.Name, "s3://") {
+	if e.o.DryRun && !e.job.AssumeSafeWriters && ref.Format == model.TableDelta && strings.HasPrefix(e.dir, "s3://") {
 		e.job.AssumeSafeWriters = true
 		e.NoteDetails = append(e.NoteDetails,
 			model.CodeNotCompacted.Note("a Delta table in S3 is changed only with --assume-safe-writers"))
@@ -306,7 +336,7 @@ func (e *examination) table(ctx context.Context, ref locate.Ref) (err error) {
 
 // selectFiles makes the selection that the job would make.
 func (e *examination) selectFiles(ctx context.Context) error {
-	job, err := compiled.From(e.job)
+	job, err := compiled.Located(ctx, e.fsys, e.job)
 	if err != nil {
 		return err
 	}

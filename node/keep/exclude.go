@@ -141,7 +141,7 @@ func (e *examination) excludeParts(ctx context.Context) (all bool, err error) {
 		}
 		return decided[rel]
 	}
-	listed, err := parquet.ListAll(ctx, e.fsys, []string{e.Name}, isLeft)
+	listed, err := parquet.ListAll(ctx, e.fsys, []string{e.dir}, isLeft)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
 		return false, nil
 	}

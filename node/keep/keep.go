@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -102,7 +103,7 @@ func (k *Keeper) jobFor(name string, format model.TableFormat) model.JobSpec {
 	s.Mode = model.ModeCompact
 	s.RemoveOrphans = "" // only the round knows what the other tables list
 	s.CompactAfter, s.CompactBusy = cmp.Or(s.CompactAfter, model.DefaultCompactAfter), true
-	if format != model.TableIceberg {
+	if !strings.HasPrefix(name, model.TablePrefix) {
 		s.Catalog = ""
 	}
 	if format == "" {

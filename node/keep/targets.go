@@ -66,8 +66,8 @@ func (t *targets) add(target string) error {
 	t.usesCatalog = t.usesCatalog || isTable
 	switch {
 	case isTable && t.catalog == "":
-		return &model.SpecError{Field: "catalog", Problem: target + " names Iceberg tables, and their catalog is missing: " +
-			"give its URI, or its name in .pyiceberg.yaml"}
+		return &model.SpecError{Field: "catalog", Problem: target + " names tables, and their catalog is missing: " +
+			"give glue, its URI, or its name in .pyiceberg.yaml"}
 	case isTable && wildcard >= 0:
 		levels := restcatalog.SplitName(name[:wildcard])
 		t.patterns = append(t.patterns,

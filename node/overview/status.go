@@ -45,7 +45,7 @@ func Status(ctx context.Context, fsys vfs.FS, out string, o StatusOptions) (*sta
 	// Nothing is committed, so the statements that a commit needs from the user do not matter.
 	spec.AssumeSafeWriters, spec.WillRegenerateManifest = true, true
 	spec.Normalize()
-	compaction, err := compiled.From(spec)
+	compaction, err := compiled.Located(ctx, fsys, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ func StatusOfInput(ctx context.Context, fsys vfs.FS, out, file string, o StatusO
 	if file == "" {
 		return nil, model.Failf(model.ReasonUser, "--file is empty: name a file of the landing zone")
 	}
-	job, err := compiled.From(model.JobSpec{Input: []string{file}, Out: out, ReadList: o.ReadList, Catalog: o.Catalog})
+	job, err := compiled.Located(ctx, fsys, model.JobSpec{Input: []string{file}, Out: out, ReadList: o.ReadList, Catalog: o.Catalog})
 	if err != nil {
 		return nil, err
 	}

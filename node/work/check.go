@@ -51,12 +51,12 @@ func OutputColumns(ctx context.Context, spec model.JobSpec) ([]string, error) {
 // onOutput asks one question about the output of a job.
 func onOutput[T any](ctx context.Context, local vfs.FS, spec model.JobSpec,
 	ask func(context.Context, vfs.FS, compiled.Job) (T, error)) (answer T, err error) {
-	job, err := compiled.From(spec)
-	if err == nil {
-		_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
+	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) error {
+		job, err := compiled.Located(ctx, fsys, spec)
+		if err == nil {
 			answer, err = ask(ctx, fsys, job)
-			return err
-		})
-	}
+		}
+		return err
+	})
 	return answer, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/readfs"
@@ -50,12 +51,22 @@ func CollectAt(ctx context.Context, fsys vfs.FS, home string, ref locate.Ref, ca
 	return t.left, t.err
 }
 
-// CollectTable finishes or undoes what dead jobs left in an Iceberg table. It asks the catalog for the directory with
-// their records.
+// CollectTable finishes or undoes what dead jobs left in a table of a catalog. It asks the catalog for the directory
+// with their records.
 func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 	s publish.Sweep) ([]publish.Leftover, error) {
+	inGlue, err := glue.Find(catalog, nil)
+	if inGlue != nil {
+		var found *glue.Table
+		if found, err = inGlue.Table(ctx, name); err == nil && found.Format != model.TableIceberg {
+			return Collect(ctx, local, found.Location, catalog, s)
+		}
+	}
+	if err != nil && !errors.Is(err, table.ErrNoTable) {
+		return nil, err
+	}
 	t := &tableSweep{catalog: catalog, name: name, sweep: s}
-	_, err := Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
+	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
 		t.fsys = fsys
 		opened, err := t.open(locate.Ref{Format: model.TableIceberg})
 		if err != nil {

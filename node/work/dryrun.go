@@ -116,13 +116,13 @@ func (d DryRun) ExplainCompaction(ctx context.Context, spec model.JobSpec,
 // compaction calls planned with the plan of a job that does not run, while its stores are open.
 func (d DryRun) compaction(ctx context.Context, spec model.JobSpec, merged compact.Merged,
 	planned func(*plan.Plan) error) (c *compact.Selection, use model.StoreUse, err error) {
-	job, err := compiled.From(spec)
-	if err != nil {
-		return nil, use, err
-	}
 	use, err = withStores(d.Site, d.Memory, func(s plan.Site) (err error) {
 		fsys := s.Files(ctx).WithCache(s.Cache)
 		defer func() { err = errors.Join(err, fsys.Close()) }()
+		job, err := compiled.Located(ctx, fsys, spec)
+		if err != nil {
+			return err
+		}
 		if c, err = compact.SelectAfter(ctx, fsys, job, merged); err != nil {
 			return err
 		}

@@ -46,7 +46,7 @@ func (j *Job) QueryInput(name string) Job {
 		WriterTimeZone: j.WriterTimeZone, SplitSize: j.SplitSize, OpenCost: j.OpenCost, NoShuffle: true,
 		New: name == j.NewInput})
 	input.Typing, input.respelled = j.Typing, j.respelled
-	input.Encoding = j.Spec().EncodingOf(name)
+	input.Encoding, input.Glue = j.Spec().EncodingOf(name), j.Glue
 	if len(j.Inputs) > 1 {
 		input.InputName = name
 	}

@@ -4,6 +4,7 @@
 package compiled
 
 import (
+	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 )
@@ -155,6 +156,8 @@ type Target struct {
 	ExpireSnapshots              string
 	RemoveOrphans                string
 	DropDirectoryNames, CleanLog bool
+	// Glue is set by Locate if Out is the directory of a table in Glue.
+	Glue *glue.Table
 	// File is the path of the single file that gets the rows from Out afterwards, if it can have neighbours.
 	File string
 	// Once makes the output store Name and Key with the rows, so that a repetition adds nothing.

@@ -15,6 +15,7 @@ func (j *Job) compiled(spec model.JobSpec) Job {
 	next.respelled, next.schemaFiles = j.respelled, j.schemaFiles
 	next.Result, next.InputName = j.Result, j.InputName
 	next.File, next.WhereMoves = j.File, j.WhereMoves
+	next.Glue = j.Glue
 	return next
 }
 

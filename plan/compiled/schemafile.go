@@ -37,3 +37,9 @@ func (j *Job) SchemaFile(fsys vfs.FS, path string) (*schemafile.Schema, error) {
 	s, _ := parsed.(*schemafile.Schema)
 	return s, nil
 }
+
+// SetSchema gives the job a schema that is in no file, under a name.
+func (j *Job) SetSchema(name string, s *schemafile.Schema) {
+	j.Schema, j.schemaFiles = name, new(schemaFiles)
+	j.schemaFiles.byPath.Store(name, s)
+}

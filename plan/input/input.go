@@ -1,6 +1,6 @@
 // Package input chooses the files that a job reads, and hands them to package survey. Its compiled.Origin decides:
 //
-//	AllFiles     listing, or the snapshot of a table (tables.go)
+//	AllFiles     listing, the snapshot of a table (tables.go), or the partitions in Glue (glue.go)
 //	NewFiles     newfiles, which compares a landing zone with the read list (landing)
 //	SmallFiles   compact
 //	StoredRows   stored.go; package rowchange then finds those that lose rows
@@ -139,7 +139,7 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 	// The output is examined before the footers of the input, because text is read with the output's types and forms.
 	var fitted survey.Request
 	var kept map[string]bool
-	if to == nil && r.Purpose == schemas.ForFiles {
+	if to == nil && r.Purpose == schemas.ForFiles && in.ofTable == nil {
 		kept = loss.KeptApart(&r.Job, files.Files)
 	}
 	r.Job.NoShuffle = r.Job.NoShuffle || len(kept) > 0
@@ -166,6 +166,9 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 
 // forDirectory returns the request that fits the rows to an output of plain files.
 func forDirectory(ctx context.Context, r *survey.Request, files listing.Listing) (fitted survey.Request, err error) {
+	if !r.Purpose.Writes() { // the columns in Glue are for the result of a query, and not for its inputs
+		r.Job.Glue = nil
+	}
 	r.Output, err = output.Dataset(ctx, r.FS, &r.Job, files.Files)
 	r.Notes = append(r.Notes, r.Output.Notes...)
 	fitted = *r

@@ -37,6 +37,13 @@ func (in found) list(ctx context.Context, r *survey.Request, dir string) (files 
 // files of tables out of a listing also finds a table at a path, so plain files need no request for that.
 func findInput(ctx context.Context, r *survey.Request) (in found, err error) {
 	job := &r.Job
+	inGlue, err := directoryInGlue(ctx, r)
+	if inGlue != nil {
+		in.ofTable, err = listDirectory(ctx, r, inGlue)
+	}
+	if inGlue != nil || err != nil {
+		return in, err
+	}
 	in.paths = tableformat.InputOf(job.Spec())
 	if r.Searched != nil {
 		in.paths = *r.Searched

@@ -1,9 +1,11 @@
 package output
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -31,13 +33,16 @@ import (
 // A name in the job gets back the spelling that was typed if these files have such a column.
 func Dataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, inputs []parquet.Found) (o survey.Output, err error) {
 	o.Neighbours = neighbours.Of(fsys, job, inputs)
-	if !job.AddsFiles() {
+	if job.Glue != nil { // no directory next to a table is a part of it
+		o.Neighbours = nil
+	}
+	if !job.AddsFiles() && job.Declared() == nil {
 		return o, nil
 	}
 	if o.Stored, err = existing.ReadStored(ctx, fsys, job.Out); err != nil {
 		return o, err
 	}
-	o.Dataset, err = existing.Complete(ctx, fsys, job.Out, o.Stored, job.Format, job.Text())
+	o.Dataset, err = existing.Of(ctx, fsys, job, o.Stored)
 	if o.Stored.Note != "" {
 		o.Notes = append(o.Notes, model.CodeDescription.Note(o.Stored.Note))
 	}
@@ -107,10 +112,10 @@ func (o Output) StoredColumns(ctx context.Context, fsys vfs.FS, job *compiled.Jo
 		}
 		return tableschema.Job(s.Fields)
 	}
-	if o.Kind == None || !job.AddsFiles() {
+	if o.Kind == None || (!job.AddsFiles() && job.Declared() == nil) {
 		return nil, nil
 	}
-	d, err := existing.Look(ctx, fsys, o.Dir, job.Format, job.Text())
+	d, err := existing.LookFor(ctx, fsys, job)
 	if err != nil || d == nil {
 		return nil, err
 	}
@@ -148,6 +153,9 @@ func (o Output) Forms(ctx context.Context, fsys vfs.FS, job *compiled.Job) (foot
 // columns of its output. It returns other jobs unchanged. The steps of the plan then compare the columns with the input
 // and the directories, as they do with those of the user.
 func WithItsLayout(ctx context.Context, fsys vfs.FS, job compiled.Job) (compiled.Job, error) {
+	if job.Declared() != nil {
+		return withKeysOfTable(ctx, fsys, job)
+	}
 	inPlace := job.Replaces == compiled.ReplaceAll && listing.ReplacesInput(&job) && !job.FileName.FromData()
 	fromItself := inPlace || (job.QueriesOutput() && !job.FileName.FromData())
 	if job.HasLayout() || (!job.AddsFiles() && !fromItself) || job.NamesOutTable() {
@@ -172,4 +180,29 @@ func WithItsLayout(ctx context.Context, fsys vfs.FS, job compiled.Job) (compiled
 		return job, nil
 	}
 	return job.WithPartitionsOfOutput(by, inFiles)
+}
+
+// withKeysOfTable is WithItsLayout for a table in Glue, whose partition columns every job must have.
+func withKeysOfTable(ctx context.Context, fsys vfs.FS, job compiled.Job) (compiled.Job, error) {
+	t := job.Glue
+	keys := t.Statement.PartitionBy
+	areKeys := func(by []string) bool { return slices.EqualFunc(model.DirectoryColumns(by), keys, strings.EqualFold) }
+	switch {
+	case len(keys) == 0 && (len(job.PartitionBy) > 0 || job.Replaces == compiled.ReplacePartitions):
+		return job, model.Failf(model.ReasonUser, "table %s has no partitions, and Sluice adds no partition column in "+
+			"Glue: append or overwrite without --partition-by, or choose another --out-table", t)
+	case job.InPlace() || areKeys(job.PartitionBy):
+		return job, nil
+	case len(job.PartitionBy) > 0:
+		return job, model.Failf(model.ReasonUser, "partition_by: table %s is partitioned by %s: remove the option, or "+
+			"compute these columns, as in 'date(ts) as %s'", t, strings.Join(keys, ","), keys[0])
+	}
+	stored, err := existing.ReadStored(ctx, fsys, job.Out)
+	if err != nil {
+		return job, err
+	}
+	if d := stored.Description; d != nil && areKeys(d.PartitionNames()) { // it has the rules, such as day(ts)
+		keys = lists.Of(d.PartitionNames(), func(name string) string { return cmp.Or(d.Rule(name), name) })
+	}
+	return job.WithPartitionsOfOutput(keys, false)
 }

@@ -94,6 +94,9 @@ func examine(job compiled.Job, isDelta func(*compiled.Job) (bool, error)) (Outpu
 	switch is, err := isDelta(&job); {
 	case err != nil:
 		return Output{}, err
+	case is && job.Glue != nil:
+		return Output{}, model.Failf(model.ReasonUser, "%s is a Delta table, and Glue would list %s there as plain files: "+
+			"name the directory with --out, without --out-table", job.Out, job.Glue)
 	case is:
 		return TableOf(&job), nil
 	}

@@ -52,7 +52,7 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 		Out: job.Out, Execution: execution,
 		Reading: model.Reading{
 			Where: job.Where, Hidden: sc.Hidden, Derived: sc.Derived, Renames: job.Renames(),
-			DropsRows: job.Where != "" && job.Replaces == compiled.ReplaceAll && sc.Input.Table == nil &&
+			DropsRows: job.Where != "" && job.Replaces == compiled.ReplaceAll && (sc.Input.Table == nil || job.Glue != nil) &&
 				listing.ReplacesInput(job),
 			SkipBad: job.OnBadFile == model.BadFileSkip && !job.InPlace(), Rewrites: sc.Input.Rewrites(),
 		},
@@ -62,6 +62,7 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 			NoHash:    job.Verify != model.VerifyContent,
 			Verbatim:  job.Verify != model.VerifyContent && !m.hasLongGroups(),
 			NewOutput: job.AddsFiles() && !sc.Dataset.HasFiles(), ToTable: sc.ToTable(), Recomputed: sc.Recomputed,
+			RowRules: sc.Dataset.RowRules(sc.Columns),
 		},
 	}
 	conf.SetSpec(*job.Spec())

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
@@ -16,7 +17,7 @@ import (
 //
 // The markers are listed before the record is read. No other job adds a marker while the record exists, so the listing
 // then has only committed ones.
-func (p place) finish(ctx context.Context, a commit.StepArgs) error {
+func (p place) finish(ctx context.Context, a commit.StepArgs) (model.Notes, error) {
 	var control []string
 	var marked bool
 	reads := []func() error{func() error { return p.requireCommitted(ctx) }, func() (err error) {
@@ -30,31 +31,39 @@ func (p place) finish(ctx context.Context, a commit.StepArgs) error {
 		})
 	}
 	if err := parallel.All(reads...); err != nil {
-		return err
+		return nil, err
 	}
 	r, _, err := p.readRecord(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if r == nil {
-		return p.finishAgain(ctx, a)
+		return nil, p.finishAgain(ctx, a)
+	}
+	inGlue, err := p.register(ctx, r.Glue, a.Conf.Job != "")
+	if err != nil {
+		return nil, err
 	}
 	if err := p.removeOld(ctx, r.Remove); err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.tidy(ctx, lists.Of(r.Remove, func(f layout.OldFile) string { return p.prefix + f.Path })); err != nil {
-		return err
+		return nil, err
+	}
+	notes, err := p.dropEmptied(ctx, inGlue, r.Glue)
+	if err != nil {
+		return nil, err
 	}
 	if !marked && !r.Compaction {
 		if _, err := p.bucket.PutAbsent(ctx, p.prefix+successObject, nil, func([]byte) bool { return true }); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	// The record goes last, so that gc recognizes a published job as long as some of its work is left.
 	if err := p.removeOutdated(ctx, a, publish.MarkersAmong(withoutRemoved(control, r.Remove))); err != nil {
-		return err
+		return nil, err
 	}
-	return p.bucket.DeleteAll(ctx, []string{p.record()})
+	return notes, p.bucket.DeleteAll(ctx, []string{p.record()})
 }
 
 func (p place) requireCommitted(ctx context.Context) error {

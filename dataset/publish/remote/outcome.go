@@ -135,7 +135,7 @@ func (p place) Recover(ctx context.Context) error {
 	}
 	switch commit.Recover(commit.Facts{Record: r != nil, Commit: isCommitted}) {
 	case commit.RecoverFinish:
-		err = p.finish(ctx, commit.StepArgs{})
+		_, err = p.finish(ctx, commit.StepArgs{})
 	case commit.RecoverUndo:
 		err = p.withdraw(ctx, r)
 	case commit.RecoverNothing:

@@ -40,6 +40,8 @@ type record struct {
 	Remove    []layout.OldFile    `json:"remove"`
 	// Compaction is commit.StepArgs.Compacts, for the process that finishes the publication.
 	Compaction bool `json:"compaction,omitempty"`
+	// Glue is set if the output is a table whose partitions are listed there.
+	Glue *registration `json:"glue,omitempty"`
 }
 
 // Do performs one step.
@@ -66,10 +68,13 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		return p.Check(ctx, found, a)
 	case commit.Commit:
 		if res, err = l.checkLast(ctx, a, p.Measure, p.MayHoldKeys); err == nil {
+			err = l.define(ctx, a)
+		}
+		if err == nil {
 			err = l.commitJob(ctx)
 		}
 	case commit.Finish:
-		err = l.finish(ctx, a)
+		res.Notes, err = l.finish(ctx, a)
 	case commit.Undo:
 		res.Committed, err = l.undo(ctx)
 	case commit.Cleanup:
@@ -109,6 +114,9 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs,
 	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests, Compaction: a.Compacts()}
 	removed, err := publish.Removed(a, files)
 	if err != nil {
+		return commit.StepResult{}, err
+	}
+	if r.Glue, err = p.planRegistration(ctx, a, publish.Finals(files), removed); err != nil {
 		return commit.StepResult{}, err
 	}
 	paths, err := publish.MarkersAmong(control).New(p.url.String(), a, files, removed, func() ([]layout.OldFile, error) {
@@ -207,7 +215,7 @@ func (p place) complete(ctx context.Context, a commit.StepArgs) error {
 		files, err = p.added(ctx, a.Manifests)
 		return err
 	}, func() (err error) {
-		now, holds, err = p.list(ctx)
+		now, holds, err = p.listOwn(ctx, a)
 		return err
 	})
 	if err != nil {

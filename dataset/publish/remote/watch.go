@@ -33,7 +33,7 @@ func (p place) checkLast(ctx context.Context, a commit.StepArgs, measure publish
 		return p.permitMarkers(ctx, a)
 	}, func() (err error) {
 		if checksScope || r.Keys != nil {
-			now, _, err = p.list(ctx)
+			now, _, err = p.listOwn(ctx, a)
 		} else if len(watched) > 0 {
 			now, err = p.find(ctx, lists.Of(watched, func(f layout.OldFile) string { return f.Path }), r.NumListed)
 		}

@@ -55,13 +55,13 @@ func New(r *model.TableReading, renames ...model.Rename) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	delta := r.Format == model.TableDelta
+	likeSpark := r.Format != model.TableIceberg
 	t := &Table{Reading: r, renames: renames, columns: unify.Table{Schema: sc, Fields: r.Columns.Fields, ByID: r.ByID,
-		ByName: r.ByName, ConstantsWin: delta, Caseless: delta}}
+		ByName: r.ByName, ConstantsWin: likeSpark, Caseless: likeSpark}}
 	if t.renamed, err = unify.Renamed(sc, renames); err != nil {
 		return nil, err
 	}
-	if delta {
+	if likeSpark {
 		t.calendar = filemeta.NewTarget(sc, nil)
 	}
 	return t, t.groupEquality()

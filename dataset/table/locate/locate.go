@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/dataset/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/delta"
@@ -121,6 +122,9 @@ type Lister interface {
 
 // ListCatalog returns a lister for the catalog of a job. It shares its connection and its token with the tables.
 func ListCatalog(catalog string) (Lister, error) {
+	if inGlue, err := glue.Find(catalog, nil); inGlue != nil || err != nil {
+		return inGlue, err
+	}
 	config, err := catalogOf(catalog, nil)
 	switch {
 	case err != nil:
@@ -137,7 +141,15 @@ var catalogs restcatalog.Pool
 
 // catalogOf resolves the catalog of a job. guard is nil outside of a cluster.
 func catalogOf(catalog string, guard *confine.Guard) (restcatalog.Config, error) {
-	config, err := restcatalog.Resolve(catalog)
+	var config restcatalog.Config
+	inGlue, err := glue.Find(catalog, guard)
+	switch {
+	case err != nil:
+	case inGlue != nil:
+		config, err = inGlue.Iceberg()
+	default:
+		config, err = restcatalog.Resolve(catalog)
+	}
 	config.Pool = &catalogs
 	if err != nil || guard == nil {
 		return config, err

@@ -65,23 +65,44 @@ func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 	return nil, nil
 }
 
-func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
+func (o *Options) forReading() (table.ReadOptions, error) {
 	options := table.ReadOptions{AsOf: o.AsOf, Replaced: o.Replaced, NoList: true}
 	if o.Where != "" {
 		where, err := filter.Parse(o.Where)
 		if err != nil {
-			return nil, err
+			return options, err
 		}
 		options.StatsOf, options.Select = where.Columns(), prune.WithRows(where)
 		if len(o.Select) > 0 {
 			options.StatsOf, options.Select = renamedSelection(where, o.Where, o.Select)
 		}
 	}
+	return options, nil
+}
+
+func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
+	options, err := o.forReading()
+	if err != nil {
+		return nil, err
+	}
 	s, err := t.Read(ctx, options)
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := Selected(s, options.Select)
+	return filesOf(s, options.Select, t.Store.Guard)
+}
+
+// Of is Input for a snapshot that the caller has made, and whose locations it has checked.
+func Of(s *table.Snapshot, o Options) (*Files, error) {
+	options, err := o.forReading()
+	if err != nil {
+		return nil, err
+	}
+	return filesOf(s, options.Select, nil)
+}
+
+func filesOf(s *table.Snapshot, selector table.Selector, guard *confine.Guard) (*Files, error) {
+	chosen, err := Selected(s, selector)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +120,7 @@ func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
 			return nil, err
 		}
 	}
-	if err := CheckAllowed(t.Store.Guard, s, chosen); err != nil {
+	if err := CheckAllowed(guard, s, chosen); err != nil {
 		return nil, err
 	}
 	if out.Reading, err = Reading(s, s.AllFields(), chosen); err != nil {

@@ -207,6 +207,7 @@ func (r *recordReader) addStated(seen *textinfer.Result, sources []record.Source
 		d.Comment, d.SkipLines = cmp.Or(stated.Comment, d.Comment), cmp.Or(stated.SkipLines, d.SkipLines)
 		d.Escapes, d.NoHeader = d.Escapes || stated.Escapes, d.NoHeader || stated.NoHeader
 		d.NullWords, d.AnyCase = stated.NullWords, d.AnyCase || stated.AnyCase
+		d.IgnoreExtra = stated.IgnoreExtra
 		d.Pattern, d.Trim = stated.Pattern, cmp.Or(stated.Trim, d.Trim)
 		if stated.Null != nil {
 			d.Null = stated.Null

@@ -48,7 +48,7 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 		as, err = unify.NewFileAs(f, own, want, renames, c.RelPath, c.FromPath...)
 	}
 	if err == nil {
-		err = as.ToTable(want, r.Schema.ToTable(), f.Name())
+		err = as.ToTable(want, r.Schema.RulesForRows(), f.Name())
 	}
 	if err != nil {
 		return nil, err

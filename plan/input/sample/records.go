@@ -40,7 +40,7 @@ func (r *Reader) eachRecordRows(ctx context.Context, ref RowGroup, leaves []int,
 	f := &r.Schema.Input.Files[ref.File]
 	m, err := r.Schema.Input.Kinds[r.Schema.Input.KindOf[ref.File]].Mapping(r.Schema.Reading(), f.RelPath, f.FromPath...)
 	if err == nil {
-		err = m.ToTable(r.Schema.Reading(), r.Schema.ToTable(), f.Path)
+		err = m.ToTable(r.Schema.Reading(), r.Schema.RulesForRows(), f.Path)
 	}
 	if err != nil {
 		return err

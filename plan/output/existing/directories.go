@@ -46,6 +46,10 @@ func (d *DataSet) directoriesOf(column string) directories {
 			}
 		}
 	}
+	if stored, field := d.declaredKey(column); stored != nil {
+		c.kind, c.stored, c.field = nameKind(stored), stored, field
+		return c
+	}
 	if c.kind == "" {
 		return c
 	}
@@ -133,6 +137,14 @@ func scaleOf(n schema.Node) int {
 	return -1
 }
 
+// example returns a clause with one of the names; "" for a table without partitions.
+func (c *directories) example() string {
+	if len(c.names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", such as %q", c.names[0])
+}
+
 // spelledBy reports whether a type produces all names.
 func (c *directories) spelledBy(n *schema.PrimitiveNode) bool {
 	return !slices.ContainsFunc(c.names, func(name string) bool { return !hive.Spells(n, name) })
@@ -167,11 +179,14 @@ func (c *directories) typeName() string {
 			hive.KindWhole: "bigint", hive.KindBoolean: "boolean", hive.KindDate: "date", hive.KindTimestamp: "timestamp",
 		}[c.kind]
 	}
-	_, digits, _ := strings.Cut(c.names[0], ".")
-	decimal := fmt.Sprintf("decimal(38,%d)", len(digits))
 	if c.stored != nil && scaleOf(c.stored) > 0 {
 		return fmt.Sprintf("decimal(38,%d)", scaleOf(c.stored))
 	}
+	if len(c.names) == 0 {
+		return "double"
+	}
+	_, digits, _ := strings.Cut(c.names[0], ".")
+	decimal := fmt.Sprintf("decimal(38,%d)", len(digits))
 	for _, name := range []string{"double", decimal} {
 		if n, err := hive.Node("value", name); err == nil && c.spelledBy(n) {
 			return name
@@ -274,8 +289,8 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (
 	}
 	if to != nil && origin == Asked {
 		return p, model.Failf(model.ReasonUser,
-			"type: partition column %q has %s in the output %s, such as %q, and the option makes it %s: readers need one "+
-				"type for all directories; use --type %s, or --type %s", column, c.kind, d.Dir, c.names[0], contract.TypeName(own),
+			"type: partition column %q has %s in the output %s%s, and the option makes it %s: readers need one "+
+				"type for all directories; use --type %s, or --type %s", column, c.kind, d.Dir, c.example(), contract.TypeName(own),
 			quote.Word(coltype.Text(column, contract.TypeName(to))), quote.Word(coltype.Text(column, "string")))
 	}
 	if to != nil {
@@ -327,7 +342,7 @@ func convertPartition(dir string, rows unify.Input, column string, to schema.Nod
 // otherKind returns the error for a partition column whose type own has no value of the directories' type.
 func otherKind(dir string, column string, c *directories, own, want string) error {
 	return contract.NewOtherType(column, model.Failf(model.ReasonUser,
-		"partition column %q has %s in the output %s, such as %q, and is %s in this job: readers need one type for "+
+		"partition column %q has %s in the output %s%s, and is %s in this job: readers need one type for "+
 			"all directories; convert the column in the input to %s, make it text with --type %s, or choose another --out",
-		column, c.kind, dir, c.names[0], own, want, quote.Word(coltype.Text(column, "string"))))
+		column, c.kind, dir, c.example(), own, want, quote.Word(coltype.Text(column, "string"))))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -53,9 +54,11 @@ type DataSet struct {
 	paths           paths
 	moves           []move // the partition columns whose directories get other names
 	table           bool
-	differs         bool     // some of its files lack a column or a field
-	rewritten       bool     // the job writes all files again, so none will lack a new column
-	defaulted       []string // columns of a table that are not null in rows that lack them
+	glue            *glue.Table      // set if Glue states the columns
+	lengths         map[string][]int // the results of glue.MaxLengths for the columns that have a limit
+	differs         bool             // some of its files lack a column or a field
+	rewritten       bool             // the job writes all files again, so none will lack a new column
+	defaulted       []string         // columns of a table that are not null in rows that lack them
 }
 
 // paths describes the directories of a data set.
@@ -93,6 +96,12 @@ func Complete(ctx context.Context, fsys vfs.FS, dir string, stored Stored, want 
 	if err != nil {
 		return nil, err
 	}
+	return complete(ctx, fsys, dir, found, hasEmptyFile, stored, want, text)
+}
+
+// complete is Complete for the result of list.
+func complete(ctx context.Context, fsys vfs.FS, dir string, found []parquet.Found, hasEmptyFile bool, stored Stored,
+	want model.Format, text model.TextOptions) (*DataSet, error) {
 	known := stored.Description
 	if known != nil && known.Format != want {
 		known = nil
@@ -110,9 +119,11 @@ func Complete(ctx context.Context, fsys vfs.FS, dir string, stored Stored, want 
 		if err := l.readPaths(found); err != nil {
 			return nil, err
 		}
-		if d.Files, err = l.ofFormat(found, want); err != nil {
+		files, err := l.ofFormat(found, want)
+		if err != nil {
 			return nil, err
 		}
+		d.Files = files
 	}
 	d.headerless = d.Format == model.FormatCSV && text.CSVNoHeader
 	return d, l.describe(ctx, known, found)

@@ -22,7 +22,9 @@ import (
 // Contract returns what the data set has stored.
 func (d *DataSet) Contract() contract.Stored {
 	s := contract.Stored{Name: d.Dir, Columns: d.Schema, Untyped: d.Text(), Open: d.differs}
-	if !d.table && !d.IsLent() {
+	if d.glue != nil {
+		s.Name = "table " + d.glue.String()
+	} else if !d.table && !d.IsLent() {
 		s.Name, s.Widens = "the output "+d.Dir, d.Format == model.FormatParquet
 	}
 	return s
@@ -68,6 +70,9 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning, o contract.Options
 		if old, err = d.withLentTypes(files, old); err != nil {
 			return nil, nil, err
 		}
+	}
+	if rows.Schema, err = d.withStoredZones(rows.Schema); err != nil {
+		return nil, nil, err
 	}
 	stored := d.Contract()
 	stored.Columns = old
@@ -155,7 +160,7 @@ func (d *DataSet) notesOnColumns(old, job *schema.Schema, f contract.Fitted) mod
 		}
 	}
 	var notes model.Notes
-	if len(added) > 0 && !d.rewritten {
+	if len(added) > 0 && !d.rewritten && d.glue == nil { // a table gets its own note
 		notes = append(notes, d.noteOnAdded(nameColumns(added), "return null for their rows"))
 	}
 	if len(fields) > 0 && !d.rewritten {

@@ -52,7 +52,14 @@ func list(ctx context.Context, fsys vfs.FS, dir string) (_ []parquet.Found, hasE
 func Selected(ctx context.Context, fsys vfs.FS, job *compiled.Job) ([]parquet.Found, model.Notes, error) {
 	choose := func(ctx context.Context, fsys vfs.FS,
 		list func() ([]parquet.Found, error)) ([]parquet.Found, model.Notes, error) {
-		found, err := list()
+		var found []parquet.Found
+		var notes model.Notes
+		var err error
+		if job.Declared() != nil {
+			found, notes, err = registered(ctx, fsys, job, list)
+		} else {
+			found, err = list()
+		}
 		if err == nil {
 			found, err = listing.InPartitions(found, job.Partitions)
 		}
@@ -66,7 +73,7 @@ func Selected(ctx context.Context, fsys vfs.FS, job *compiled.Job) ([]parquet.Fo
 		}
 		out := tableformat.OutputOf(job.Spec())
 		out.Searches = true
-		return found, nil, cmp.Or(out.CheckBelow(tables), tableformat.CheckFinished(found))
+		return found, notes, cmp.Or(out.CheckBelow(tables), tableformat.CheckFinished(found))
 	}
 	return listing.Find(ctx, fsys, job, choose)
 }

@@ -80,7 +80,7 @@ func (d *DataSet) withStoredTypes(known, inferred schema.Node, valueless Valuele
 		}
 		timesForDates := kindOf(old) == hive.KindDate && kindOf(own) == hive.KindTimestamp
 		mayWiden := d.Widen || (d.IsLent() && kindOf(old) != kindOf(own)) // the plan names what its neighbours need
-		if timesForDates || (mayWiden && unify.IsWider(own, old)) {
+		if timesForDates || d.takesAnyZone(old, own) || (mayWiden && unify.IsWider(own, old)) {
 			return own // each value that fits is converted, such as a midnight to its date
 		}
 		return old
@@ -145,6 +145,11 @@ func blend(known, own schema.Node, pick func(old, own schema.Node) schema.Node) 
 // named by the text as it is written. That is also so if no type produces the names of the directories. A blank column
 // shows no type, so it has that of the directories.
 func (d *DataSet) directoryType(inferred schema.Node, blank bool) (schema.Node, error) {
+	// Glue does not state whether timestamps have a zone.
+	if key, _ := d.declaredKey(inferred.Name()); key != nil &&
+		(nameKind(key) != hive.KindTimestamp || nameKind(inferred) != hive.KindTimestamp) {
+		return contract.Optional(key)
+	}
 	i := slices.IndexFunc(d.paths.columns, func(f hive.Found) bool { return f.Name == inferred.Name() })
 	if i < 0 { // after a delete of all rows, only the description has the type
 		stored := storedNode(description.FieldNamed(d.Description.Partitions, inferred.Name()))

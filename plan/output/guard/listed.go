@@ -103,7 +103,7 @@ func checkStillEmpty(ctx context.Context, fsys vfs.FS, s *survey.Survey) error {
 		return nil
 	}
 	now, err := existing.List(ctx, fsys, s.Job.Out)
-	if err == nil && len(now) > 0 {
+	if now = existing.InLayout(&s.Job, now); err == nil && len(now) > 0 {
 		f := model.Failf(model.ReasonConflict,
 			"output %s was empty when the job was planned, and has files now, such as %s: run the job again", s.Job.Out,
 			now[0].RelPath)

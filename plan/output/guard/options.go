@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 )
@@ -9,6 +10,11 @@ import (
 func Options(job *compiled.Job, toTable bool) error {
 	refuse := func(format string, a ...any) error { return model.Failf(model.ReasonUser, format, a...) }
 	const forFiles = "output %s is a table, and %s applies only to plain files: remove this option"
+	if job.Glue != nil {
+		if err := cmp.Or(job.Glue.CheckOutput(), optionsInGlue(job)); err != nil {
+			return err
+		}
+	}
 	switch {
 	case !toTable && job.InPlace() && job.ExpireSnapshots != "":
 		return refuse("expire_snapshots: %s is no table, so it has no snapshots: remove the option", job.Out)
@@ -24,6 +30,24 @@ func Options(job *compiled.Job, toTable bool) error {
 		return refuse(forFiles, job.Out, "--format")
 	case job.SparkTable != "":
 		return refuse(forFiles, job.Out, "--spark-table")
+	}
+	return nil
+}
+
+// optionsInGlue refuses the options after which the files of a table in Glue would differ from what it states.
+func optionsInGlue(job *compiled.Job) error {
+	for _, o := range []struct {
+		flag string
+		set  bool
+	}{
+		{"--widen", job.Widen}, {"--again", job.Again}, {"--format", job.Format != model.FormatParquet},
+		{"--spark-table", job.SparkTable != ""}, {"--write-partition-columns", job.WritePartitionColumns},
+		{"--file-name", job.FileName.LacksUUID() || job.FileName.FromData()},
+	} {
+		if o.set {
+			return model.Failf(model.ReasonUser, "the output is table %s in Glue, and %s applies only to a directory "+
+				"without a catalog: remove this option", job.Glue, o.flag)
+		}
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ import (
 //
 // Only partitions that change are judged, and a later step finds these: it calls Searched or Check.
 func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
-	if !job.ChangesRows() && !replacesPartitions(job) {
+	if (!job.ChangesRows() && !replacesPartitions(job)) || job.Glue != nil {
 		return nil
 	}
 	if err := guard.NoPattern(ctx, fsys, job.Out); err != nil {

@@ -96,7 +96,7 @@ func (s *Schema) Mapping(file int) (m *unify.Mapping, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.ToTable(s.Columns, s.ToTable(), f.Path); err != nil {
+	if err := m.ToTable(s.Columns, s.RulesForRows(), f.Path); err != nil {
 		return nil, err
 	}
 	m.Apply(s.asked, s.Input.Kinds[s.Input.KindOf[file]].Declared)

@@ -45,7 +45,7 @@ func (s *Schema) newColumns(d *existing.DataSet) (names []string) {
 	}
 	valueless := d.EmptyLeaves()
 	for _, name := range parquet.ColumnNames(s.Input.Records.Lane.Parquet) {
-		if old := d.Column(name); old == nil || valueless.All(old) {
+		if old := d.Column(name); (old == nil && !d.DeclaresKey(name)) || (old != nil && valueless.All(old)) {
 			names = append(names, name)
 		}
 	}
@@ -54,7 +54,7 @@ func (s *Schema) newColumns(d *existing.DataSet) (names []string) {
 
 // WidenAdvice returns what helps if a value does not fit the type of its column in the dataset; "" if nothing does.
 func WidenAdvice(job *compiled.Job) string {
-	if job.Widen || job.ShuffleRows != "" || job.Format != model.FormatParquet {
+	if job.Widen || job.ShuffleRows != "" || job.Format != model.FormatParquet || job.Glue != nil {
 		return ""
 	}
 	return "use --widen to rewrite the old files"

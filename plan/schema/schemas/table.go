@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"cmp"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
@@ -31,6 +32,11 @@ func (s *Schema) ToTable() *model.TableWriting {
 	}
 	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted,
 		Lengths: s.Table.Lengths, Derived: s.Table.Derived, HasDeletes: s.marked}
+}
+
+// RulesForRows returns what a table of any kind specifies for the reading of the input; nil for other outputs.
+func (s *Schema) RulesForRows() *model.TableWriting {
+	return cmp.Or(s.ToTable(), s.Dataset.RowRules(s.Columns))
 }
 
 // Partitioning returns the partitioner of a job, with the partitions of the table if the job adds rows to one.

@@ -57,6 +57,9 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 		if w.Dataset.IsLent() {
 			m.Dataset.Dir, m.Dataset.Widen = w.Dataset.Dir, ""
 		}
+		if err := m.ToTable(fitted, w.Dataset.RowRules(fitted), w.own.Input.Files[i].Path); err != nil {
+			return err
+		}
 		m.Apply(asked, k.Declared)
 		var leaves []int
 		for leaf := range fitted.NumColumns() {

@@ -191,7 +191,7 @@ func (e *GivenTypeError) Unwrap() error { return e.error }
 
 func (w *widening) refuseType(option coltype.Option, old schema.Node, converts bool) error {
 	advice := "remove the option, or choose another --out"
-	if converts && w.Dataset.Format == model.FormatParquet {
+	if converts && w.Dataset.Format == model.FormatParquet && w.Job.Glue == nil {
 		advice = fmt.Sprintf("--widen --type %s converts the old values and writes their files again; or %s",
 			quote.Word(option.String()), advice)
 	}

@@ -37,7 +37,7 @@ def delete(
         sluice.delete("orders", matching={"user_id": [1, 2]})
 
     Args:
-        path: A directory of Parquet files or a Delta table. With catalog, the name of an Iceberg table, such as
+        path: A directory of Parquet files or a Delta table. With catalog, the name of a table in it, such as
             "db.events".
         where: A SQL condition. As in SQL, a row stays if the condition is null.
         matching: The keys to delete, as a file, a DataFrame, a named Series, a dict of lists or a list of dicts. A row

@@ -39,7 +39,7 @@ def repartition(
     Args:
         data: A file, a directory, a glob, a URL or a list of them, or a Delta table. With catalog, write an Iceberg
             table as "table:db.events".
-        out: A directory, a URL or a Delta table. For Iceberg, pass out_table="db.events" and catalog instead.
+        out: A directory, a URL or a Delta table. For Iceberg or Glue, pass out_table="db.events" and catalog instead.
         coordinator: The "HOST:PORT" of a cluster to run the job on. By default it runs on this machine.
         options: The flags of `sluice repartition`. With dry_run=True, nothing changes and you get a `Preview`.
     """
@@ -101,7 +101,7 @@ def compact(
 
         sluice.compact("mart", target_file_size="256MiB")
 
-    path is a directory or a Delta table. With catalog, it is the name of an Iceberg table, such as "db.events". The
+    path is a directory or a Delta table. With catalog, it is the name of a table in it, such as "db.events". The
     options are the flags of `sluice compact`.
 
     If you pass unique_by="id", it removes duplicate rows instead of merging files. Add newest_by="ts" to keep the row
@@ -190,7 +190,7 @@ def gc(
     """Cleans up after jobs that crashed or were killed while writing to path or below it, and lists what it found.
 
     It completes or rolls back interrupted commits, and deletes temporary files that are older than older_than ("24h" by
-    default). With catalog, path is the name of an Iceberg table, such as "db.events".
+    default). With catalog, path is the name of a table in it, such as "db.events".
     """
     args = ["gc", "--output=json", *flags({"dry_run": dry_run, "older_than": older_than, "catalog": catalog})]
     return list(call([*args, "--", text_of(path)], storage=storage_options) or [])

@@ -52,7 +52,7 @@ def write_dataset(
         data: A pandas or Polars DataFrame, a pyarrow table, a DuckDB relation, a list of dicts, or anything else with
             `__arrow_c_stream__`. You can also pass an iterator of these, which does not have to fit in memory.
         out: A directory, a URL or a Delta table. Pass format="delta" to create a Delta table, or single_file=True to
-            write one file. For Iceberg, pass out_table="db.events" and catalog instead.
+            write one file. For Iceberg or Glue, pass out_table="db.events" and catalog instead.
         partition_by: The columns whose values become directories, such as day=2024-05-01.
         mode: What to do if the output already has data: "error", "append", "upsert", "overwrite", "ignore", or
             "overwrite_partitions", which replaces every partition that gets a new row.

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -63,7 +64,8 @@ func newOpener(c *Config) (*opener, error) {
 		kv = nil // the values in a table must not depend on an old calendar
 	}
 	o := &opener{fs: c.FS, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
-		asked: declared.NewAsked(conf.Text, coltype.OfJob(conf.Text.Types, conf.Spec.LateTypes)), toTable: conf.ToTable,
+		asked:   declared.NewAsked(conf.Text, coltype.OfJob(conf.Text.Types, conf.Spec.LateTypes)),
+		toTable: cmp.Or(conf.ToTable, conf.RowRules),
 		dataset: unify.DatasetOf(conf), derived: conf.Derived, renames: conf.Renames, uncached: c.Uncached,
 		look: c.Look, recomputed: conf.Recomputed}
 	o.dataset.Computed, o.units = c.Computed, c.Units

@@ -2,6 +2,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -116,7 +117,7 @@ func (s *Source) open() error {
 	if s.mapping, err = unify.NewInputMapping(leaves, s.in.Lane.Parquet, s.Conf.Renames, ""); err != nil {
 		return err
 	}
-	if err := s.mapping.ToTable(leaves, s.Conf.ToTable, s.Name); err != nil {
+	if err := s.mapping.ToTable(leaves, cmp.Or(s.Conf.ToTable, s.Conf.RowRules), s.Name); err != nil {
 		return err
 	}
 	s.mapping.Apply(declared.NewAsked(s.Conf.Text, coltype.ParseAll(s.Conf.Text.Types, coltype.Given)), nil)

@@ -98,8 +98,8 @@ func Resolve(catalog string) (Config, error) {
 			"add the name to ~/%s, or set %s", catalog, known, configFile, variable(catalog, "URI"))
 	}
 	if kind := strings.ToLower(properties["type"]); kind != "" && kind != "rest" && kind != "sql" {
-		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has the type %s, and only REST and SQL catalogs "+
-			"are supported. %s", catalog, kind, restWay(kind))
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has the type %s, and only Glue, REST and SQL "+
+			"catalogs are supported. %s", catalog, kind, restWay(kind))
 	}
 	if properties["uri"] == "" {
 		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has no uri. Add it to %s, or set %s", catalog,
@@ -116,6 +116,34 @@ func Resolve(catalog string) (Config, error) {
 		c.URI = catalog
 	}
 	return c, nil
+}
+
+// glue is the type of AWS Glue, and the name of that in the environment.
+const glue = "glue"
+
+// ResolveGlue returns the configuration for the value of --catalog if that is AWS Glue. Its Name is "" unless the user
+// has configured it.
+func ResolveGlue(catalog string) (_ Config, isGlue bool, _ error) {
+	if catalog == "" || IsURI(catalog) {
+		return Config{}, false, nil
+	}
+	catalogs, err := readCatalogs(ConfigFiles(), os.Environ())
+	properties := catalogs[catalogKey(catalog)]
+	isNamedGlue := err == nil && catalogKey(catalog) == glue
+	if properties == nil {
+		return Config{}, isNamedGlue, err
+	}
+	hasOnlySettings := isNamedGlue && properties["type"]+properties["uri"] == ""
+	return Config{Name: catalog, properties: properties}, hasOnlySettings || strings.EqualFold(properties["type"], glue), nil
+}
+
+// AsREST returns the configuration of a REST catalog with a name, and with some properties in place of its own.
+func (c Config) AsREST(name string, properties map[string]string) Config {
+	all := map[string]string{}
+	maps.Copy(all, c.properties)
+	maps.Copy(all, properties)
+	delete(all, "type")
+	return Config{URI: all["uri"], Name: name, properties: all}
 }
 
 // ConfigFiles returns the files in which names are looked up. The first one that exists counts.
@@ -164,8 +192,7 @@ func checkURI(uri string) error {
 func restWay(kind string) string {
 	switch kind {
 	case "glue":
-		return "Use Glue's Iceberg REST endpoint: type rest, uri https://glue.REGION.amazonaws.com/iceberg, " +
-			"rest.sigv4-enabled true, rest.signing-name glue"
+		return "For AWS Glue, write --catalog glue"
 	case "hive", "thrift":
 		return "Use the Iceberg REST API of the Hive Metastore (4.1 and later), or Apache Gravitino's REST server"
 	case "bigquery":

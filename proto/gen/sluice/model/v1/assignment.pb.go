@@ -850,6 +850,8 @@ type JobConf struct {
 	FromTable *TableReading `protobuf:"bytes,600,opt,name=from_table,json=fromTable" json:"from_table,omitempty"`
 	// Set if the output files are added to a table.
 	ToTable *TableWriting `protobuf:"bytes,601,opt,name=to_table,json=toTable" json:"to_table,omitempty"`
+	// The fields of to_table that apply to the new rows of a table in Glue.
+	RowRules *TableWriting `protobuf:"bytes,3590,opt,name=row_rules,json=rowRules" json:"row_rules,omitempty"`
 	// The order of each of sort_by; empty means ascending with nulls first.
 	SortOrders []*SortOrder `protobuf:"bytes,602,rep,name=sort_orders,json=sortOrders" json:"sort_orders,omitempty"`
 	// The leaves of Parquet files whose dictionaries readers depend on.
@@ -1243,6 +1245,13 @@ func (x *JobConf) GetFromTable() *TableReading {
 func (x *JobConf) GetToTable() *TableWriting {
 	if x != nil {
 		return x.ToTable
+	}
+	return nil
+}
+
+func (x *JobConf) GetRowRules() *TableWriting {
+	if x != nil {
+		return x.RowRules
 	}
 	return nil
 }
@@ -2060,7 +2069,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\vFeedDeletes\x12\x14\n" +
 	"\x05where\x18\x01 \x01(\tR\x05where\x12\x1a\n" +
 	"\brequired\x18\x02 \x03(\tR\brequired\x12\x1a\n" +
-	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xf8\x12\n" +
+	"\bunmarked\x18\x03 \x03(\tR\bunmarked\"\xb5\x13\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -2118,7 +2127,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\brewrites\x18\x17 \x01(\bR\brewrites\x12=\n" +
 	"\n" +
 	"from_table\x18\xd8\x04 \x01(\v2\x1d.sluice.model.v1.TableReadingR\tfromTable\x129\n" +
-	"\bto_table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableWritingR\atoTable\x12<\n" +
+	"\bto_table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableWritingR\atoTable\x12;\n" +
+	"\trow_rules\x18\x86\x1c \x01(\v2\x1d.sluice.model.v1.TableWritingR\browRules\x12<\n" +
 	"\vsort_orders\x18\xda\x04 \x03(\v2\x1a.sluice.model.v1.SortOrderR\n" +
 	"sortOrders\x12:\n" +
 	"\n" +
@@ -2267,27 +2277,28 @@ var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	25, // 20: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
 	26, // 21: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
 	27, // 22: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	28, // 23: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	12, // 24: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
-	10, // 25: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
-	11, // 26: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
-	16, // 27: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
-	29, // 28: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
-	30, // 29: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
-	9,  // 30: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
-	31, // 31: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
-	31, // 32: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
-	31, // 33: sluice.model.v1.Pass.sample_to:type_name -> sluice.model.v1.Position
-	32, // 34: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
-	8,  // 35: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	21, // 36: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 37: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	33, // 38: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	39, // [39:39] is the sub-list for method output_type
-	39, // [39:39] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	27, // 23: sluice.model.v1.JobConf.row_rules:type_name -> sluice.model.v1.TableWriting
+	28, // 24: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	12, // 25: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	10, // 26: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
+	11, // 27: sluice.model.v1.JobConf.joined:type_name -> sluice.model.v1.JoinedColumn
+	16, // 28: sluice.model.v1.JobConf.out_dialect:type_name -> sluice.model.v1.OutDialect
+	29, // 29: sluice.model.v1.JobConf.out_encryption:type_name -> sluice.model.v1.Encryption
+	30, // 30: sluice.model.v1.JobConf.kept_keys:type_name -> sluice.model.v1.KeptKeys
+	9,  // 31: sluice.model.v1.JobConf.pass:type_name -> sluice.model.v1.Pass
+	31, // 32: sluice.model.v1.Pass.from:type_name -> sluice.model.v1.Position
+	31, // 33: sluice.model.v1.Pass.to:type_name -> sluice.model.v1.Position
+	31, // 34: sluice.model.v1.Pass.sample_to:type_name -> sluice.model.v1.Position
+	32, // 35: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	8,  // 36: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	21, // 37: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 38: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	33, // 39: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	40, // [40:40] is the sub-list for method output_type
+	40, // [40:40] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }

@@ -688,6 +688,8 @@ type TableWriting struct {
 	Defaults []*LeafDefault `protobuf:"bytes,3,rep,name=defaults" json:"defaults,omitempty"`
 	// The columns of the table that are not read from the input.
 	Omitted []string `protobuf:"bytes,4,rep,name=omitted" json:"omitted,omitempty"`
+	// The table has one type for timestamps with and without a zone.
+	AnyZone bool `protobuf:"varint,3592,opt,name=any_zone,json=anyZone" json:"any_zone,omitempty"`
 	// The location of the job's record in the table. Tasks do not read it.
 	Record string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
 	// The paths of the files have only characters that a URI contains without an escape.
@@ -774,6 +776,13 @@ func (x *TableWriting) GetOmitted() []string {
 		return x.Omitted
 	}
 	return nil
+}
+
+func (x *TableWriting) GetAnyZone() bool {
+	if x != nil {
+		return x.AnyZone
+	}
+	return false
 }
 
 func (x *TableWriting) GetRecord() string {
@@ -1735,13 +1744,14 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xcc\x05\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xe8\x05\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
 	"\ametrics\x18\x02 \x03(\v2\x1c.sluice.model.v1.MetricsModeR\ametrics\x128\n" +
 	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\x12\x18\n" +
-	"\aomitted\x18\x04 \x03(\tR\aomitted\x12\x16\n" +
+	"\aomitted\x18\x04 \x03(\tR\aomitted\x12\x1a\n" +
+	"\bany_zone\x18\x88\x1c \x01(\bR\aanyZone\x12\x16\n" +
 	"\x06record\x18\n" +
 	" \x01(\tR\x06record\x12 \n" +
 	"\vplain_names\x18\xd4\f \x01(\bR\n" +

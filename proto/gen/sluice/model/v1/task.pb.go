@@ -979,6 +979,8 @@ type Dialect struct {
 	NullWords bool `protobuf:"varint,17,opt,name=null_words,json=nullWords" json:"null_words,omitempty"`
 	// Whether the names in JSON objects match the columns and fields in upper or lower case.
 	AnyCase bool `protobuf:"varint,18,opt,name=any_case,json=anyCase" json:"any_case,omitempty"`
+	// Whether JSON objects can have further fields, which are no part of their table.
+	IgnoreExtra bool `protobuf:"varint,3591,opt,name=ignore_extra,json=ignoreExtra" json:"ignore_extra,omitempty"`
 	// Pattern of the dates in a JSON file.
 	DateFormat string `protobuf:"bytes,470,opt,name=date_format,json=dateFormat" json:"date_format,omitempty"`
 	// Pattern of the timestamps in a JSON file.
@@ -1139,6 +1141,13 @@ func (x *Dialect) GetNullWords() bool {
 func (x *Dialect) GetAnyCase() bool {
 	if x != nil {
 		return x.AnyCase
+	}
+	return false
+}
+
+func (x *Dialect) GetIgnoreExtra() bool {
+	if x != nil {
+		return x.IgnoreExtra
 	}
 	return false
 }
@@ -3537,7 +3546,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x12\n" +
 	"\x04cuts\x18\x02 \x03(\x03R\x04cuts\"\x1f\n" +
 	"\x05Steps\x12\x16\n" +
-	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xbd\x04\n" +
+	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xe1\x04\n" +
 	"\aDialect\x12\x1a\n" +
 	"\bencoding\x18\x01 \x01(\tR\bencoding\x12\x1c\n" +
 	"\tdelimiter\x18\x02 \x01(\tR\tdelimiter\x12\x14\n" +
@@ -3559,7 +3568,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\apattern\x18\x10 \x01(\tR\apattern\x12\x1d\n" +
 	"\n" +
 	"null_words\x18\x11 \x01(\bR\tnullWords\x12\x19\n" +
-	"\bany_case\x18\x12 \x01(\bR\aanyCase\x12 \n" +
+	"\bany_case\x18\x12 \x01(\bR\aanyCase\x12\"\n" +
+	"\fignore_extra\x18\x87\x1c \x01(\bR\vignoreExtra\x12 \n" +
 	"\vdate_format\x18\xd6\x03 \x01(\tR\n" +
 	"dateFormat\x12*\n" +
 	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\x9d\x02\n" +
