@@ -29,6 +29,9 @@ type content struct {
 
 // read reads the files.
 func (s *Store) read() (t texts, err error) {
+	if s.files.held != nil {
+		return *s.files.held, nil
+	}
 	for _, f := range []struct {
 		flag, name string
 		to         *string

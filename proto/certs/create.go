@@ -165,29 +165,34 @@ func newCA(fsys vfs.FS, dir string, now time.Time, days int) (*issuer, Made, err
 		return nil, Made{}, err
 	}
 	i := &issuer{key: key, now: now, days: days}
-	i.cert = &x509.Certificate{
-		// The date distinguishes a CA from the one that replaces it.
-		Subject:   pkix.Name{CommonName: "Sluice CA " + now.UTC().Format("2006-01-02 15:04:05")},
-		NotBefore: now.Add(-clockDifference), NotAfter: now.AddDate(CAYears, 0, 0),
-		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
-		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
-	}
-	der, err := i.sign(i.cert, key)
-	if err != nil {
-		return nil, Made{}, err
-	}
-	if i.cert, err = x509.ParseCertificate(der); err != nil {
+	if err := i.signCA(); err != nil {
 		return nil, Made{}, err
 	}
 	m := Made{File: certFile(dir, ca), Name: i.cert.Subject.CommonName, Ends: i.cert.NotAfter}
-	return i, m, save(vfs.WriteFile, fsys, m.File, encode("CERTIFICATE", der))
+	return i, m, save(vfs.WriteFile, fsys, m.File, encode("CERTIFICATE", i.cert.Raw))
+}
+
+// signCA makes the certificate of the CA for its key.
+func (i *issuer) signCA() error {
+	i.cert = &x509.Certificate{
+		// The date distinguishes a CA from the one that replaces it.
+		Subject:   pkix.Name{CommonName: "Sluice CA " + i.now.UTC().Format("2006-01-02 15:04:05")},
+		NotBefore: i.now.Add(-clockDifference), NotAfter: i.now.AddDate(CAYears, 0, 0),
+		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
+		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+	}
+	der, err := i.sign(i.cert, i.key)
+	if err == nil {
+		i.cert, err = x509.ParseCertificate(der)
+	}
+	return err
 }
 
 // clockDifference is how much the clock of another machine may be behind the clock of the one that issues certificates.
 const clockDifference = time.Hour
 
-// issue writes a certificate for a key. It ends with the CA at the latest.
-func (i *issuer) issue(fsys vfs.FS, dir, name string, key *ecdsa.PrivateKey) (Made, error) {
+// template returns a certificate to sign. It ends with the CA at the latest.
+func (i *issuer) template(name string) *x509.Certificate {
 	cert := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
 		NotBefore: i.now.Add(-clockDifference), NotAfter: i.now.AddDate(0, 0, i.days),
@@ -199,6 +204,12 @@ func (i *issuer) issue(fsys vfs.FS, dir, name string, key *ecdsa.PrivateKey) (Ma
 	if cert.NotAfter.After(i.cert.NotAfter) {
 		cert.NotAfter = i.cert.NotAfter
 	}
+	return cert
+}
+
+// issue writes a certificate for a key.
+func (i *issuer) issue(fsys vfs.FS, dir, name string, key *ecdsa.PrivateKey) (Made, error) {
+	cert := i.template(name)
 	der, err := i.sign(cert, key)
 	if err != nil {
 		return Made{}, err
@@ -226,15 +237,21 @@ func keyOf(fsys vfs.FS, name string) (*ecdsa.PrivateKey, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return key, err
 	}
-	key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, text, err := newKey()
 	if err != nil {
 		return nil, err
+	}
+	return key, save(vfs.WritePrivate, fsys, name, text)
+}
+
+// newKey returns a private key, and the text of its file.
+func newKey() (*ecdsa.PrivateKey, []byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, nil, err
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return nil, err
-	}
-	return key, save(vfs.WritePrivate, fsys, name, encode("PRIVATE KEY", der))
+	return key, encode("PRIVATE KEY", der), err
 }
 
 func readKey(fsys vfs.FS, name string) (*ecdsa.PrivateKey, error) {

@@ -21,6 +21,8 @@ type TLSFiles struct {
 	Cert string
 	// Key is the private key of Cert.
 	Key string
+
+	held *texts // stands for the files; see Held
 }
 
 // SystemCAs is the value of TLSFiles.CA for the CAs that the machine trusts.
@@ -54,7 +56,7 @@ type Store struct {
 
 // Files returns the paths of the files; none for nil.
 func (s *Store) Files() []string {
-	if s == nil {
+	if s == nil || s.files.held != nil {
 		return nil
 	}
 	return []string{s.files.CA, s.files.Cert, s.files.Key}
@@ -84,7 +86,7 @@ func Open(fsys vfs.FS, files TLSFiles, name string, log *slog.Logger) (*Store, e
 	if err != nil {
 		return nil, err
 	}
-	if files.Key != "" {
+	if files.Key != "" && files.held == nil {
 		st, err := fsys.Stat(files.Key)
 		if err == nil && IsExposed(fsys, files.Key, st) {
 			log.Warn("every user of this machine can read the private key", "file", files.Key,
