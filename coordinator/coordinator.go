@@ -427,3 +427,6 @@ func (co *Coordinator) call(ctx context.Context, r request) error {
 
 // Suspect reports that gossip regards an executor as failed.
 func (co *Coordinator) Suspect(e model.ExecutorID) { co.enqueue(core.Suspected{Executor: e}) }
+
+// Expect reports whether more executors will come.
+func (co *Coordinator) Expect(l core.Launchers) { co.enqueue(l) }

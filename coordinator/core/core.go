@@ -46,10 +46,11 @@ type Core struct {
 
 	inspections []*inspection // in the order in which they were asked for
 
-	tickets  uint64 // the last one that a plan has received; see plans.go
-	heap     int64  // of the last PlansMeasured
-	resigned bool
-	older    []string // the last OlderCoordinators
+	tickets   uint64 // the last one that a plan has received; see plans.go
+	heap      int64  // of the last PlansMeasured
+	resigned  bool
+	older     []string   // the last OlderCoordinators
+	launchers *Launchers // the last one; nil on a standing cluster
 
 	footprint footprint // see memory.go
 

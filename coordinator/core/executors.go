@@ -419,6 +419,10 @@ func (c *Core) watchExecutors() {
 		if !waits || c.now.Before(at) {
 			continue
 		}
+		if c.launchersEnded() {
+			c.stop(j, model.JobFailed, model.Failf(model.ReasonNoExecutors, "%s", c.launchers.Ended))
+			continue
+		}
 		if c.noExecutorSince.IsZero() {
 			c.stop(j, model.JobFailed,
 				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, noProgramsText(lack)))
@@ -451,6 +455,9 @@ func (c *Core) whenLastExecutorLost() time.Time {
 
 // noExecutorDeadline returns when a job fails because there is no executor for it.
 func (c *Core) noExecutorDeadline(j *job) (time.Time, bool) {
+	if c.launchers != nil && c.launchers.Queued {
+		return time.Time{}, false
+	}
 	since := c.noExecutorSince
 	if since.IsZero() {
 		since = j.noProgramsSince
@@ -472,6 +479,9 @@ func (c *Core) noExecutorDeadline(j *job) (time.Time, bool) {
 // outage: one process does not wait for its own disks, and an executor that lacks a program was set up that way. Of the
 // work of a job, only its files outlast that loss.
 func (c *Core) noExecutorPatience(j *job) time.Duration {
+	if c.launchersEnded() {
+		return 0
+	}
 	if c.cfg.OneProcess || c.noExecutorSince.IsZero() || len(j.manifests()) == 0 {
 		return c.cfg.NoExecutorGrace
 	}

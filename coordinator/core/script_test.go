@@ -206,6 +206,8 @@ func (e *env) command(line string) string {
 		f := model.Failf(model.Reason(a.word(3)), "step went wrong")
 		f.Stale = a.has("stale")
 		return describe(e.handle(PublishFailed{Job: job(), Step: commit.Step(a.word(2)), Failure: *f}))
+	case "launchers":
+		return describe(e.handle(map[string]Launchers{"queued": {Queued: true}, "ended": {Ended: "srun has ended"}}[a.word(1)]))
 	case "sleep":
 		d, err := time.ParseDuration(a.word(1))
 		if err != nil {

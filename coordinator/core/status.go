@@ -65,6 +65,8 @@ func (c *Core) detail(j *job) string {
 		return fmt.Sprintf("%s failed and will be tried again: %s", j.Pub.Next(), j.pubFailure.Message)
 	case j.State == model.JobPublishing:
 		return string(step)
+	case !c.noExecutorSince.IsZero() && c.launchers != nil:
+		return "waiting for a launcher to start an executor"
 	case !c.noExecutorSince.IsZero():
 		return fmt.Sprintf("waiting for an executor until %s: start one with the cluster's --token-file; the log of one that runs has the reason why it is not registered",
 			failsAt.UTC().Format("15:04:05"))

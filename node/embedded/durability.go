@@ -2,7 +2,6 @@ package embedded
 
 import (
 	"errors"
-	"io"
 	"path/filepath"
 	"time"
 
@@ -33,7 +32,7 @@ func (e *embedded) journalPath() string { return filepath.Join(e.space.Dirs()[0]
 // do with a Result, so after a crash neither its journal nor its commit would be of use.
 func (e *embedded) durability(isNew bool) (coordinator.Log, vfs.FS, error) {
 	if e.o.ToResult {
-		return noJournal{}, unsynced.FS{FS: vfs.OS}, nil
+		return journal.None{}, unsynced.FS{FS: vfs.OS}, nil
 	}
 	if !isNew || !journal.CanDraft() {
 		log, err := journal.Open(e.journalPath())
@@ -93,16 +92,3 @@ func (e *embedded) endDraft(suspended *Suspended) (err error) {
 	}
 	return errors.Join(err, e.draft.syncs.Close())
 }
-
-// noJournal forgets all entries.
-type noJournal struct{}
-
-func (noJournal) Append(...[]byte) error { return nil }
-
-func (noJournal) Replay(func(io.WriterTo) error, func(uint64, []byte) error) error { return nil }
-
-func (noJournal) Lost() <-chan struct{} { return nil }
-
-func (noJournal) Verify() error { return nil }
-
-func (noJournal) Close() error { return nil }

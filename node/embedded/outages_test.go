@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/internal/testpart"
 	"github.com/sluice-engine/sluice/model"
@@ -194,7 +195,7 @@ func (r *outageTrial) onCluster(ended func(model.JobStatus)) model.JobStatus {
 	e.alive = r.Context()
 	files := work.New(work.Config{
 		Site: plan.Site{FS: vfs.OS, Stores: e.stores, Threads: 2, Execution: model.ExecutionStaged, Memory: o.Memory}})
-	co, err := coordinator.New(coordinator.Config{Log: noJournal{}, Logger: o.Logger, Work: cutWork{files, &r.cutOff}})
+	co, err := coordinator.New(coordinator.Config{Log: journal.None{}, Logger: o.Logger, Work: cutWork{files, &r.cutOff}})
 	if err != nil {
 		r.Fatal(err)
 	}
