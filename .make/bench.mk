@@ -61,6 +61,10 @@ bench-pieces: build ## Measure shuffles with small pieces, and with thousands of
 bench-hashing: build bench/.venv/.installed $(DAFT) ## Compare a cluster with Daft, Ray Data and Spark on lineitem of scale 10; needs 20 GB in BENCH_WORK
 	bench/.venv/bin/python bench/hashing.py --sluice $(BIN)/sluice $(call bench-flags,PAIRS PEERS WORK) $(ARGS)
 
+.PHONY: bench-launch
+bench-launch: build ## Measure how much longer a job takes with --launch than on a running cluster
+	$(PYTHON3) bench/launch.py $(BIN)/sluice $(ARGS)
+
 .PHONY: bench-spot
 bench-spot: build ## Check that jobs end on slow links while executors are killed or get SIGTERM; needs root
 	$(PYTHON3) bench/spot.py $(BIN)/sluice $(ARGS)

@@ -34,7 +34,8 @@ e2e.uneven e2e.catalogs: system-java python/.venv/.spark python/.venv/.tables
 e2e.delta: system-java tool-minio
 e2e.delta e2e.iceberg: python/.venv/.spark python/.venv/.tables
 e2e.clouds: system-java system-node python/.venv/.spark test/azurite/node_modules/.installed
-e2e.chaos e2e.hosts: check-root system-ip
+e2e.chaos e2e.hosts e2e.launch: check-root system-ip
+e2e.launch: system-slurm system-ssh
 
 .PHONY: check-root
 check-root:

@@ -303,15 +303,20 @@ func (s *server) coreConfig() core.Config {
 // coordinatorMemory limits the memory for reading footers from object stores.
 const coordinatorMemory = 1 << 30
 
-func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
+// newWork returns what plans and publishes the jobs of a cluster. The caller closes its stores.
+func (s *server) newWork() *work.Work {
 	set := stores.New(process.CoordinatorStores(min(s.o.Memory, coordinatorMemory)))
-	defer func() { err = errors.Join(err, set.Close()) }()
-	set.CountThrottled(s.refused)
-	files := work.New(work.Config{
+	return work.New(work.Config{
 		Site: plan.Site{FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0),
 			Execution: model.ExecutionStaged, DuckDB: (&process.DuckDB{Path: s.o.DuckDB}).Find, Cluster: true},
 		LossBytes: planMemory(s.memory),
 	})
+}
+
+func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
+	files := s.newWork()
+	defer func() { err = errors.Join(err, files.Stores.Close()) }()
+	files.Stores.CountThrottled(s.refused)
 	s.learnVersions(ctx)
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, Older: s.older, Observe: s.jobs.Observe,

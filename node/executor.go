@@ -57,9 +57,16 @@ type ExecutorOptions struct {
 	DuckDB string
 	// AllowExec permits jobs to run commands on this machine, as the user of this process.
 	AllowExec bool
-	Logger    *slog.Logger
-	Ready     func(addr string) // called once with the address of the block server; may be nil
+	// NoGossip is for the executors of a Transient.
+	NoGossip bool
+	Logger   *slog.Logger
+	Ready    func(addr string) // called once with the address of the block server; may be nil
+	// Created is called once with the directories that this process has created in TempDirs; may be nil.
+	Created func(runDirs []string)
 }
+
+// ErrClusterEnded, as the cause of its context, stops an executor at once: nobody could take over its work.
+var ErrClusterEnded = errors.New("the cluster has ended")
 
 // scratchEvery is the time after which an executor renews the time stamp of its scratch data, so that other processes
 // do not remove it, and removes old data of others.
@@ -82,6 +89,9 @@ func RunExecutor(ctx context.Context, o ExecutorOptions) (err error) {
 		o.Memory, o.Logger)
 	if err != nil {
 		return model.Failf(model.ReasonUser, "%w", err)
+	}
+	if o.Created != nil {
+		o.Created(space.Dirs())
 	}
 	return process.UnlessStalled(ctx, space, 0, func() error {
 		return errors.Join(runOnScratch(ctx, o, lis, space, budget), space.Close())
@@ -120,7 +130,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	}
 	id := model.ExecutorID(o.ID)
 	if id == "" {
-		id = executorID(o.Advertise)
+		id = ExecutorID(o.Advertise)
 	}
 	protected, err := o.protected(space.Dirs())
 	if err != nil {
@@ -139,11 +149,14 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	if err != nil {
 		return err
 	}
-	members, err := startGossip(gossipConfig{lis: lis, port: o.GossipPort, keys: cmp.Or(o.GossipKeys, o.Tokens),
-		log:  o.Logger,
-		meta: membership.Meta{Role: membership.RoleExecutor, ID: string(id), Addr: addr, IP: ip}})
-	if err != nil {
-		return err
+	var members *membership.Members
+	if !o.NoGossip {
+		members, err = startGossip(gossipConfig{lis: lis, port: o.GossipPort, keys: cmp.Or(o.GossipKeys, o.Tokens),
+			log:  o.Logger,
+			meta: membership.Meta{Role: membership.RoleExecutor, ID: string(id), Addr: addr, IP: ip}})
+		if err != nil {
+			return err
+		}
 	}
 	others.members.Store(members)
 	find := &finder{given: o.Coordinators,
@@ -199,7 +212,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	// Cancelling ctx asks the executor to leave; cancelling all stops everything.
 	all, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
-	defer context.AfterFunc(ctx, func() { leave(ex, o.LeaveTimeout, stop) })()
+	defer context.AfterFunc(ctx, func() { leave(ex, o.LeaveTimeout, context.Cause(ctx), stop) })()
 	var wg sync.WaitGroup
 	var serveErr, webErr error
 	wg.Go(func() {
@@ -227,8 +240,8 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 
 // leave makes an executor leave within a timeout. An eighth of the timeout is reserved for stopping the servers and
 // removing the scratch data afterwards.
-func leave(ex *executor.Executor, timeout time.Duration, stop func()) {
-	if timeout <= 0 {
+func leave(ex *executor.Executor, timeout time.Duration, cause error, stop func()) {
+	if timeout <= 0 || errors.Is(cause, ErrClusterEnded) {
 		stop()
 		return
 	}
@@ -263,8 +276,8 @@ func keepScratch(ctx context.Context, space *scratch.Space, log *slog.Logger) {
 	}
 }
 
-// executorID returns a unique id that begins with the host name.
-func executorID(advertise string) model.ExecutorID {
+// ExecutorID returns a unique id that begins with the host name, or with advertise if that is not "".
+func ExecutorID(advertise string) model.ExecutorID {
 	host := advertise
 	if host == "" {
 		if h, err := os.Hostname(); err == nil {

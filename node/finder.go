@@ -38,7 +38,7 @@ type finder struct {
 	given   []string // host:port of coordinators
 	servers []string // host:port of all coordinators, from the answer of one of them
 	dial    transport.DialOptions
-	members *membership.Members
+	members *membership.Members // nil without gossip
 	log     *slog.Logger
 	// found is called once, with the id of the cluster, before the first session; it may be nil.
 	found func(cluster string) error
@@ -232,7 +232,7 @@ func (f *finder) learn(a answer) error {
 	if len(a.Servers) > 0 {
 		f.servers = a.Servers
 	}
-	if len(f.members.Coordinators()) == 0 {
+	if f.members != nil && len(f.members.Coordinators()) == 0 {
 		gossip, err := gossipOf(a.GossipAddr, a.addr)
 		if err == nil {
 			err = f.members.Join(gossip)

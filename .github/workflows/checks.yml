@@ -55,7 +55,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [slow, e2e, versions, race, tables, keep, iceberg, catalogs, delta, trino, uneven, clouds, deployment,
-               python, platforms, faults, chaos, hosts, fuzz, vulnerabilities, release]
+               python, platforms, faults, chaos, hosts, launch, fuzz, vulnerabilities, release]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -47,6 +47,7 @@ type app struct {
 
 	jobCommands map[*cobra.Command]*jobFlags // see runsJob
 	started     bool                         // a coordinator has accepted the job of the command
+	launched    bool                         // the cluster of the job ends with the command
 	unparsed    bool                         // an error has ended the reading of the flags
 
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.
@@ -180,7 +181,7 @@ func (a *app) newRoot() *cobra.Command {
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
 		a.newUI(), a.newVersion(), a.newHoldRows(), a.newPutRows(), a.newRemoveRows(), a.newOutputColumns(),
-		a.newPrepareVolumes(),
+		a.newPrepareVolumes(), a.newLaunchedExecutor(),
 	)
 	wrapHelp(root)
 	readDecimals(root)
@@ -220,12 +221,14 @@ func wrapHelp(c *cobra.Command) {
 }
 
 // logger returns a logger to stderr; quiet is its level without --log-level.
-func (a *app) logger(quiet slog.Level) *slog.Logger {
+func (a *app) logger(quiet slog.Level) *slog.Logger { return a.stderr.Logger(a.level(quiet)) }
+
+func (a *app) level(quiet slog.Level) slog.Level {
 	level := quiet
 	if a.logLevel != "" {
 		_ = level.UnmarshalText([]byte(a.logLevel)) // settle has checked it
 	}
-	return a.stderr.Logger(level)
+	return level
 }
 
 // useLogFormat applies --log-format.
@@ -260,7 +263,7 @@ func (a *app) settle(c *cobra.Command) error {
 	if err := a.fromEnvironment(c.Flags()); err != nil {
 		return err
 	}
-	if err := localPaths(c.Flags()); err != nil {
+	if err := cmp.Or(localPaths(c.Flags()), checkLaunch(c.Flags())); err != nil {
 		return err
 	}
 	switch a.logLevel {

@@ -21,6 +21,7 @@ type clusterFlags struct {
 	coordinator string
 	tokenFile   string
 	tls         certs.TLSFiles
+	launchers   []string // --launch
 	// Flags of processes.
 	gossipKeyFile string
 	insecure      bool

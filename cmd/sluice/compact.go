@@ -84,6 +84,7 @@ Manual: docs/guides/compact-and-keep.md`,
 	j.bindFiles(c)
 	j.flags.bind(c.Flags())
 	cl.bind(c, "", inPlaceClusterHelp)
+	cl.bindLaunch(c)
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)

@@ -61,6 +61,7 @@ Manual: docs/guides/delete-and-upsert.md`,
 	keys.bindConfirm(c)
 	j.flags.bind(c.Flags())
 	cl.bind(c, "", inPlaceClusterHelp)
+	cl.bindLaunch(c)
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)

@@ -19,7 +19,7 @@ import (
 // talking are the flags of repartition that say how the command talks to whoever called it, and to
 // which cluster. They are no part of a job, so no job file has them.
 var talking = []string{"coordinator", "token-file", "tls-ca", "tls-cert", "tls-key", "progress", "output", "log-level",
-	"help", "input-command", "confirm-fd"}
+	"help", "input-command", "confirm-fd", "launch"}
 
 func TestEveryRepartitionFlagIsAKeyOfTheSameName(t *testing.T) {
 	a := newApp(nil, nil, nil, func(string) string { return "" })

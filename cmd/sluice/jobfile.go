@@ -122,6 +122,9 @@ func setStages(to *[]model.StageSpec, list *yaml.Node) (errs []error) {
 }
 
 func unknownKey(key string, keys []string) error {
+	if key == "launch" {
+		return errors.New("launch: a job file cannot start programs: give --launch on the command line")
+	}
 	if meant := meantKeys(key, keys); meant != nil {
 		return fmt.Errorf(`unknown key %q: did you mean "%s"?`, key, strings.Join(meant, `" with "`))
 	}

@@ -13,7 +13,9 @@ import (
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/keep"
+	"github.com/sluice-engine/sluice/node/launch"
 	"github.com/sluice-engine/sluice/node/series"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // keepFlags are the flags of keep that are not those of its jobs.
@@ -53,9 +55,19 @@ Manual: docs/guides/compact-and-keep.md`,
 			if err != nil {
 				return err
 			}
-			return a.withRunner(&k, template, func(run series.RunFunc) error {
-				return a.keep(c, &j, &k, template, run)
-			})
+			rounds := func(ctx context.Context, on clusterFlags) error {
+				return a.withRunner(on, template, func(run series.RunFunc) error {
+					return a.keep(ctx, c, &j, &k, template, run)
+				})
+			}
+			switch {
+			case k.DryRun:
+				return rounds(c.Context(), clusterFlags{})
+			case len(k.cluster.launchers) > 0:
+				o := launch.Options{Launchers: k.cluster.launchers, Outputs: k.directories()}
+				return a.withLaunched(c.Context(), o, j.flags, k.every > 0, rounds)
+			}
+			return rounds(c.Context(), k.cluster)
 		},
 	}
 	f := c.Flags()
@@ -82,6 +94,7 @@ Manual: docs/guides/compact-and-keep.md`,
 	j.flags.bind(f)
 	k.cluster.bind(c, "",
 		"run the compactions on the cluster whose coordinator is at `HOST:PORT`, up to 8 tables at a time; this process still checks the tables (env SLUICE_COORDINATOR)")
+	k.cluster.bindLaunch(c)
 	j.option(c, sectionHere, "metrics_file",
 		"write Prometheus metrics to `FILE` after each round; for node_exporter, end the name in .prom")
 	f.StringVar(&k.http, "http", "", "serve health checks and metrics (/metrics) at `HOST:PORT`")
@@ -143,8 +156,19 @@ func (k *keepFlags) settle(c *cobra.Command, j *jobFlags, args []string) (templa
 	return template, template.settle()
 }
 
+// directories returns the absolute paths of the targets that are on a disk.
+func (k *keepFlags) directories() (dirs []string) {
+	for _, target := range k.Targets {
+		_, inCatalog := k.Job.InCatalog(target)
+		if path, err := storage.Absolute(target); err == nil && !inCatalog && !storage.IsURL(path) { // keep reports errors
+			dirs = append(dirs, path)
+		}
+	}
+	return dirs
+}
+
 // withRunner calls do with the function that runs a compaction, in this process or on the cluster, and reports it.
-func (a *app) withRunner(k *keepFlags, template job, do func(series.RunFunc) error) error {
+func (a *app) withRunner(on clusterFlags, template job, do func(series.RunFunc) error) error {
 	var mu sync.Mutex // guards a, because several jobs run on a cluster at a time
 	reported := func(run series.RunFunc) series.RunFunc {
 		return func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
@@ -157,7 +181,7 @@ func (a *app) withRunner(k *keepFlags, template job, do func(series.RunFunc) err
 			return st, err
 		}
 	}
-	if k.cluster.coordinator == "" || k.DryRun {
+	if on.coordinator == "" {
 		if err := a.reportHere(template.historyOptions, model.JobSpec{}); err != nil {
 			return err
 		}
@@ -171,7 +195,7 @@ func (a *app) withRunner(k *keepFlags, template job, do func(series.RunFunc) err
 	if err := a.reportThere(template.historyOptions, model.JobSpec{}); err != nil {
 		return err
 	}
-	return a.withCluster(k.cluster, func(c *client.Cluster) error {
+	return a.withCluster(on, func(c *client.Cluster) error {
 		return do(reported(func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
 			mu.Lock()
 			id, err := a.startToWait(ctx, c, spec, nil)

@@ -23,10 +23,10 @@ import (
 )
 
 // keep runs one round, or with --every rounds until a signal arrives, which is then no error.
-func (a *app) keep(c *cobra.Command, j *jobFlags, k *keepFlags, template job, run series.RunFunc) (err error) {
-	ctx := c.Context()
+func (a *app) keep(ctx context.Context, c *cobra.Command, j *jobFlags, k *keepFlags, template job,
+	run series.RunFunc) (err error) {
 	config := keep.Config{Run: run, Memory: int64(template.MemoryLimit), Interval: k.every,
-		OnCluster: k.cluster.coordinator != ""}
+		OnCluster: k.cluster.coordinator != "" || len(k.cluster.launchers) > 0}
 	log := &roundLog{a: a, repeats: k.every > 0}
 	config.Warn = log.warn
 	if !k.DryRun {

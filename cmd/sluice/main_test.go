@@ -6,10 +6,13 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/sluice-engine/sluice/node/launch"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
@@ -17,6 +20,9 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
 func TestMain(m *testing.M) {
 	if at := os.Getenv(killVariable); at != "" {
 		os.Exit(runUntilKilled(at))
+	}
+	if slices.Contains(os.Args, launch.Verb) { // --launch starts the program that runs
+		main()
 	}
 	goleak.VerifyTestMain(m)
 }

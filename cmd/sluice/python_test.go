@@ -110,7 +110,7 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	var whole []string
 	c, _, _ := testRoot().Find([]string{"repartition"})
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Value.Type() == "stringArray" {
+		if f.Value.Type() == "stringArray" && !slices.Contains(talking, f.Name) {
 			whole = append(whole, keyOf(f.Name))
 		}
 	})

@@ -186,8 +186,8 @@ func (a *app) newQuery() *cobra.Command {
 		Use: "query SQL --input NAME=PATH... [--out DIR] [flags]", Short: "Run a SQL query, and print or save the " +
 			"result",
 		GroupID: groupJobs, Args: cobra.ArbitraryArgs,
-		Long: `Runs a SQL query on your files and tables, on this machine or, with --coordinator, on a cluster. Name
-each table with --input. Pass - as SQL to read the query from standard input.
+		Long: `Runs a SQL query on your files and tables, on this machine or, with --launch or --coordinator, on a
+cluster. Name each table with --input. Pass - as SQL to read the query from standard input.
 
 A terminal shows the first 40 rows of the result, or all of them with --out -. A pipe gets all rows as CSV, or in
 another --format. With --out DIR, the result is saved as a dataset. If the query fails, no rows are printed or saved.
@@ -223,6 +223,7 @@ With --mode upsert, the result replaces stored rows by their key. To update a da
 	q.bind(c)
 	cl.bind(c, "",
 		"run the query on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env SLUICE_COORDINATOR)")
+	cl.bindLaunch(c)
 	q.bindDryRun(c)
 	q.bindRun(a, c, &progress)
 	return c

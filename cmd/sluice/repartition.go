@@ -52,8 +52,8 @@ db.events.
 Pass - as INPUT to read CSV, NDJSON, Avro or an Arrow stream from a pipe. If the program that feeds the pipe crashes,
 Sluice cannot tell, and commits the rows that it got. Use --input-command to avoid that.
 
-The job runs on this machine, or with --coordinator on a cluster, where paths must be absolute and the same on every
-machine.
+The job runs on this machine, on others that --launch starts, or with --coordinator on a running cluster. Paths must
+then be the same on every machine, and for --coordinator absolute.
 
 ` + partitionersHelp + "\n\nManual: docs/guides/layouts.md and docs/guides/append-and-replace.md",
 		Example: `  sluice repartition landing --partition-by type --out mart
@@ -83,6 +83,7 @@ machine.
 	j.flags.bind(c.Flags())
 	cl.bind(c, "",
 		"run the job on the cluster whose coordinator is at `HOST:PORT`, and wait for it (env SLUICE_COORDINATOR)")
+	cl.bindLaunch(c)
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)
@@ -91,6 +92,7 @@ machine.
 
 func (a *app) newRun() *cobra.Command {
 	var j jobFlags
+	var cl clusterFlags
 	var rows arrival
 	var progress string
 	c := &cobra.Command{
@@ -99,7 +101,7 @@ func (a *app) newRun() *cobra.Command {
 		Long: `Runs a job that you have described in a YAML file. The file lists the inputs under "input". Its other
 keys are the flags below with underscores, such as partition_by. Relative paths start at the current directory.
 
-To run the same file on a cluster, use ` + "`sluice submit`" + `.
+To run the same file on several machines, add --launch. For a running cluster, use ` + "`sluice submit`" + `.
 
 Manual: docs/reference/jobs.md`,
 		Example: `  sluice run -f job.yaml
@@ -112,13 +114,14 @@ Manual: docs/reference/jobs.md`,
 			if err != nil {
 				return err
 			}
-			return a.runHere(c.Context(), job, rows, progress)
+			return a.runJob(c, &j, cl, job, rows, progress)
 		},
 	}
 	j.bindFile(c)
 	rows.bindConfirm(c)
 	j.bindSpec(c)
 	j.flags.bind(c.Flags())
+	cl.bindLaunch(c)
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)
@@ -153,8 +156,11 @@ func (j *jobFlags) clusterJob(fs *pflag.FlagSet, out job) error {
 	return j.absolutePaths(fs, out.JobSpec)
 }
 
-// runJob runs a job in this process or, if the flags name a coordinator, on its cluster.
+// runJob runs a job in this process, or on the cluster that the flags name or launch.
 func (a *app) runJob(c *cobra.Command, j *jobFlags, cl clusterFlags, job job, from arrival, progress string) error {
+	if len(cl.launchers) > 0 {
+		return a.runLaunched(c, cl.launchers, job, from, progress)
+	}
 	if cl.coordinator == "" {
 		return a.runHere(c.Context(), job, from, progress)
 	}

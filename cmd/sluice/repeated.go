@@ -28,7 +28,7 @@ func (a *app) start(ctx context.Context, c *client.Cluster, spec model.JobSpec,
 func (a *app) startToWait(ctx context.Context, c *client.Cluster, spec model.JobSpec,
 	waiting func(error)) (model.JobID, error) {
 	id, err := a.start(ctx, c, spec, waiting)
-	if err == nil && a.repeated == nil {
+	if err == nil && a.repeated == nil && !a.launched {
 		a.stderr.Line("sluice: submitted job %s", id) // the Python package passes this line on
 	}
 	return id, err

@@ -75,12 +75,23 @@ func (r *resources) settle() error {
 			return fmt.Errorf("the memory of this machine cannot be read, give --memory-limit: %w", err)
 		}
 		r.MemoryLimit = defaultMemory(limit)
-	} else if r.MemoryLimit < minMemory {
-		return usagef("--memory-limit %s: want at least %s", r.MemoryLimit, minMemory)
 	}
 	r.wantedThreads = cmp.Or(r.wantedThreads, r.Threads, cpus)
 	r.Threads = cmp.Or(r.Threads, defaultThreads(cpus, r.MemoryLimit))
-	if r.Threads < 1 || r.Threads > maxThreads {
+	if err := r.check(); err != nil {
+		return err
+	}
+	// Pools and planning follow the processors, so those beyond the memory's threads would take memory, too.
+	limitProcessors(defaultThreads(r.Threads, r.MemoryLimit))
+	return nil
+}
+
+// check checks the values that are set, and completes the directories.
+func (r *resources) check() error {
+	if r.MemoryLimit != 0 && r.MemoryLimit < minMemory {
+		return usagef("--memory-limit %s: want at least %s", r.MemoryLimit, minMemory)
+	}
+	if r.Threads < 0 || r.Threads > maxThreads {
 		return usagef("--threads %d: want 1 to %d", r.Threads, maxThreads)
 	}
 	if r.Slots < 0 || r.Slots > r.Threads {
@@ -89,8 +100,6 @@ func (r *resources) settle() error {
 	if r.TempLimit < 0 {
 		return usagef("--temp-limit must not be negative")
 	}
-	// Pools and planning follow the processors, so those beyond the memory's threads would take memory, too.
-	limitProcessors(defaultThreads(r.Threads, r.MemoryLimit))
 	var err error
 	if r.tempReserve, err = scratch.ParseReserve(r.TempReserve); err != nil {
 		return usagef("--temp-reserve %w", err)

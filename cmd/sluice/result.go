@@ -51,6 +51,9 @@ func (q *queryFlags) rowsOut(a *app, c *cobra.Command, coordinator string) (*row
 	if s.New || s.FromNow {
 		return nil, usagef("--new remembers the files that an output has read, and %s: name the output with --out", where)
 	}
+	if f.Changed("launch") {
+		return nil, usagef("--launch: executors write to a directory that all machines reach, and %s: use --out DIR", where)
+	}
 	if coordinator != "" {
 		return nil, usagef("--coordinator (or SLUICE_COORDINATOR): a cluster writes to a directory that all machines reach, and %s: use --out DIR, and then `sluice query 'from result' --input result=DIR` without a coordinator", where)
 	}

@@ -224,12 +224,17 @@ func (a *app) serveExecutor(ctx context.Context, o node.ExecutorOptions, r resou
 	if err := errors.Join(checkGossipPort(o.GossipPort), r.settle()); err != nil {
 		return err
 	}
+	r.apply(&o)
+	return stopped(node.RunExecutor(ctx, o))
+}
+
+// apply gives settled resources to an executor.
+func (r *resources) apply(o *node.ExecutorOptions) {
 	o.TempDirs, o.TempReserve = r.TempDir, r.tempReserve
 	o.TempLimit = int64(r.TempLimit)
 	o.Threads, o.Slots = r.Threads, r.Slots
 	o.Memory = int64(r.MemoryLimit)
 	o.DuckDB = r.DuckDB
-	return stopped(node.RunExecutor(ctx, o))
 }
 
 // healthTimeout limits the wait of `health` for an answer. Container engines wait longer for the command.

@@ -73,6 +73,7 @@ var (
 	dryRunSummary      = flagSummary{"dry-run", dryRunHelp}
 	jobFileSummary     = flagSummary{"file", "read the job from the YAML FILE"}
 	clusterSummary     = flagSummary{"coordinator", "use the cluster of the coordinator at HOST:PORT"}
+	launchSummary      = flagSummary{"launch", "start executors with COMMAND, such as 'ssh HOST'"}
 	tokenSummary       = flagSummary{"token-file", "read the cluster's access token from FILE"}
 	jsonSummary        = flagSummary{"output", "print the report as text (default) or json"}
 )
@@ -101,9 +102,10 @@ var commonFlags = map[string][]flagSummary{
 	"repartition": slices.Concat(jobSummaries, []flagSummary{
 		uniqueSummary,
 		{"file-name", "name files by PATTERN, such as data-{file}.csv"},
-		dryRunSummary, machineSummaries[0], clusterSummary,
+		dryRunSummary, machineSummaries[0], launchSummary, clusterSummary,
 	}),
-	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries),
+	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries,
+		[]flagSummary{launchSummary}),
 	"plan": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{
 		{"exact", "scan the input to get exact row counts"},
 		{"write-schema", "save the inferred schema to FILE"},
@@ -117,7 +119,7 @@ var commonFlags = map[string][]flagSummary{
 	"query": slices.Concat(querySummaries, []flagSummary{
 		{"new", "load only the new files of the first --input"},
 		{"unique-by", "the key COLUMNS of the result, as for --mode upsert"}, singleFileSummary, dryRunSummary},
-		machineSummaries, []flagSummary{clusterSummary}),
+		machineSummaries, []flagSummary{launchSummary, clusterSummary}),
 	"plan query": slices.Concat(querySummaries, []flagSummary{jsonSummary}),
 	"compact": slices.Concat([]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
@@ -132,7 +134,7 @@ var commonFlags = map[string][]flagSummary{
 		{"unify", "give all files the same schema"},
 		{"wait", "wait if another job is writing to DIR"},
 		fileSizeSummary, compressionSummary,
-	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
+	}, machineSummaries, []flagSummary{launchSummary, clusterSummary, jsonSummary}),
 	"delete": slices.Concat([]flagSummary{
 		{"where", "delete the rows that match EXPRESSION"},
 		{"matching", "delete the rows whose keys are listed in FILE"},
@@ -140,7 +142,7 @@ var commonFlags = map[string][]flagSummary{
 		{"catalog", "DIR is the name of a table in CATALOG, such as glue"},
 		{"receipt", "save the job's final report to FILE as JSON"},
 		{"wait", "wait if another job is writing to DIR"},
-	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
+	}, machineSummaries, []flagSummary{launchSummary, clusterSummary, jsonSummary}),
 	"keep": slices.Concat([]flagSummary{
 		{"catalog", "find tables (table:PATTERN) in CATALOG, such as glue"},
 		{"dry-run", "report the state of each table, and change nothing"},
@@ -152,7 +154,7 @@ var commonFlags = map[string][]flagSummary{
 		{"exclude", "skip the tables that match PATTERN"},
 		{"max-bytes", "rewrite at most about SIZE in a round"},
 		{"max-time", "start no more compactions after TIME in a round"},
-	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
+	}, machineSummaries, []flagSummary{launchSummary, clusterSummary, jsonSummary}),
 	"read": slices.Concat([]flagSummary{{"limit", "read only the first N rows"}}, readingSummaries),
 	"head": slices.Concat([]flagSummary{{"limit", "show N rows (default 10)"}}, readingSummaries),
 	"verify": {

@@ -52,6 +52,9 @@ Manual: docs/operate/clusters.md`,
 			if job.Matching == stdinInput {
 				return usagef("matching - is standard input, which a cluster cannot read: name a file that all machines reach")
 			}
+			if len(cl.launchers) > 0 { // it has to wait, because it is the coordinator
+				return a.runLaunched(c, cl.launchers, job, arrival{}, progress)
+			}
 			if err := j.clusterJob(c.Flags(), job); err != nil {
 				return err
 			}
@@ -78,6 +81,7 @@ Manual: docs/operate/clusters.md`,
 	j.bindFile(c)
 	j.bindSpec(c)
 	cl.bindClient(c)
+	cl.bindLaunch(c)
 	f := c.Flags()
 	f.BoolVar(&wait, "wait", false,
 		"wait for the job to end, and print its final report; progress is shown only if stderr is not a terminal")

@@ -37,7 +37,7 @@ func (a *app) reportUnstarted(ctx context.Context, c *cobra.Command, began time.
 	if !ok || j.DryRun {
 		return
 	}
-	onCluster := c.Name() == "submit" || valueOf(c, "coordinator") != ""
+	onCluster := c.Name() == "submit" || valueOf(c, "coordinator") != "" || c.Flags().Changed("launch")
 	prepare := a.reportHere
 	if onCluster {
 		prepare = a.reportThere

@@ -89,7 +89,8 @@ const updateTimeout = time.Second
 // leaveTimeout is enough for the four retransmissions of a leave message, one every 200 ms.
 const leaveTimeout = time.Second
 
-// Members is this process's view of the cluster. Its methods may be called concurrently.
+// Members is this process's view of the cluster. Its methods may be called concurrently. For a process without
+// gossip, Changed, Coordinators, Leader and Close accept nil.
 type Members struct {
 	list *memberlist.Memberlist
 	keys *memberlist.Keyring // nil if the traffic is not encrypted
@@ -249,6 +250,9 @@ func (m *Members) Update(meta Meta) error {
 // Coordinators returns the coordinators that gossip considers alive, ordered by id. It includes this process if it is a
 // coordinator.
 func (m *Members) Coordinators() []Meta {
+	if m == nil {
+		return nil
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	newest := map[string]string{} // name by id
@@ -292,6 +296,9 @@ func (m *Members) Wake() <-chan struct{} { return m.wake }
 // Close informs other members, leaves the cluster and stops. memberlist does not wait for its goroutines, so later
 // callbacks are ignored.
 func (m *Members) Close() error {
+	if m == nil {
+		return nil
+	}
 	m.mu.Lock()
 	m.closed = true
 	m.mu.Unlock()
@@ -329,6 +336,9 @@ func (m *Members) note(n *memberlist.Node, gone bool) {
 // Changed returns a channel that is closed when anything changes after the call. Unlike Wake it supports several
 // waiting goroutines.
 func (m *Members) Changed() <-chan struct{} {
+	if m == nil {
+		return nil
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.changed == nil {

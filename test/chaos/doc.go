@@ -9,5 +9,7 @@
 // The scenarios whose names begin with "hosts:" give every process a network namespace, and need root, iproute2 and
 // util-linux; without the right to create namespaces they are skipped.
 //
+// The tests of --launch use the same hosts, with Slurm and sshd.
+//
 // The gate runs a few of them, the release check each one once, and `make chaos` each one many times.
 package chaos

@@ -66,6 +66,8 @@ var parts = []part{
 		steps: []string{"e2e.chaos"}},
 	{name: "hosts", subject: "each fault of networks and disks that a cluster survives; needs root",
 		steps: []string{"e2e.hosts"}},
+	{name: "launch", subject: "jobs that start their executors with Slurm and with ssh; needs root",
+		steps: []string{"e2e.launch"}},
 	{name: "fuzz", subject: "2,000 inputs for each fuzz test",
 		steps: []string{"fuzz"}},
 	{name: "vulnerabilities", subject: "published advisories of the dependencies",

@@ -7,7 +7,7 @@ from os import PathLike
 from typing import TYPE_CHECKING, Any
 
 from sluice._keys import DeleteOptions, Storage
-from sluice._options import check, cluster, flags, names_of
+from sluice._options import CLUSTER, Launch, check, cluster, flags, names_of
 from sluice._pandas import IndexRule
 from sluice._paths import Path, text_of
 from sluice._preview import result_of
@@ -26,6 +26,7 @@ def delete(
     where: str | None = None,
     *,
     matching: object = None,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -48,8 +49,8 @@ def delete(
     `receipt.changes.removed` counts the deleted rows, and `receipt.notes` tells you where copies can remain, such as in
     a table's earlier snapshots.
     """
-    check("delete", options, [*names_of(DeleteOptions), "where", "matching", "coordinator", "token_file", "progress"])
-    args = ["delete", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
+    check("delete", options, [*names_of(DeleteOptions), "where", "matching", *CLUSTER, "progress"])
+    args = ["delete", "--output=json", "--progress=json", *cluster(launch, coordinator, token_file)]
     args += flags({"where": where, **options})
     dataset = ["--", text_of(path)]
     storage = options.get("storage_options")

@@ -7,7 +7,7 @@ import difflib
 import io
 import re
 import warnings
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import date, timedelta
 from os import PathLike
 from typing import Any, Literal
@@ -167,9 +167,16 @@ def output(function: str, out: Path | None, options: Mapping[str, Any]) -> list[
     return []
 
 
-def cluster(coordinator: str | None, token_file: Path | None) -> list[str]:
-    """Returns the flags that send a job to a cluster."""
-    out = [f"--coordinator={coordinator}"] if coordinator else []
+# The commands that start the executors of a job.
+Launch = str | Sequence[str] | None
+# The arguments that choose a cluster.
+CLUSTER = ("launch", "coordinator", "token_file")
+
+
+def cluster(launch: Launch, coordinator: str | None = None, token_file: Path | None = None) -> list[str]:
+    """Returns the flags that start a cluster for a job, or send it to one."""
+    out = [f"--launch={command}" for command in ([launch] if isinstance(launch, str) else launch or ())]
+    out += [f"--coordinator={coordinator}"] if coordinator else []
     return out + ([f"--token-file={text_of(token_file)}"] if token_file is not None else [])
 
 
@@ -190,7 +197,7 @@ _COMMAND_OR_FLAG = re.compile(_COMMAND + r"|(?<![\w-])--([a-z]+(?:-[a-z]+)*)\b")
 def as_arguments(message: str) -> str:
     """Replaces the flags in a message of the binary by the names of the arguments, except within commands."""
     known = {*names_of(JobOptions), *names_of(QueryOptions), *names_of(CompactOptions)}
-    known |= {"out", "matching", "coordinator", "token_file"}
+    known |= {"out", "matching", *CLUSTER}
 
     def name(m: re.Match[str]) -> str:
         argument = (m[1] or "").replace("-", "_")

@@ -105,7 +105,8 @@ class Process:
             if line.startswith('{"note":'):
                 self.notes.append(json.loads(line)["note"])
                 continue
-            if line.startswith("sluice: submitted job "):  # shown at once, in case this process dies
+            # These are shown at once: this process may die, or wait in a queue for hours.
+            if line.startswith(("sluice: submitted job ", "sluice: executors: ")):
                 with contextlib.suppress(OSError, ValueError):  # stderr is closed; the pipe must be read on
                     print(line, file=sys.stderr, flush=True)
                 continue

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, overload
 
 from sluice._errors import InvalidJobError
-from sluice._options import QueryOptions, check, cluster, flags, names_of, output
+from sluice._options import CLUSTER, Launch, QueryOptions, check, cluster, flags, names_of, output
 from sluice._paths import Path, texts_of
 from sluice._preview import result_of
 from sluice._process import run as call
@@ -74,6 +74,7 @@ def query(
     inputs: Mapping[str, object],
     out: None = None,
     *,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -87,6 +88,7 @@ def query(
     inputs: Mapping[str, object],
     out: Path,
     *,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -99,6 +101,7 @@ def query(
     inputs: Mapping[str, object],
     out: Path | None = None,
     *,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -116,12 +119,13 @@ def query(
             Iceberg table as "table:db.events".
         out: A directory or URL to save the result in. With out or out_table, the function returns a `Receipt` instead
             of the rows.
+        launch: A command that starts executors for this job, such as "srun -N 8 --no-kill", or a list of them.
         coordinator: The "HOST:PORT" of a cluster to run the query on. This needs an output, and paths as inputs.
         options: The flags of `sluice query`, such as partition_by=["city"]. With new=True, the query reads only the new
             files of the first input, and appends its result to out. With mode="upsert" and unique_by, the result
             replaces stored rows, and out may also be an input.
     """
-    check("query", options, [*names_of(QueryOptions), "coordinator", "token_file", "progress", "out"])
+    check("query", options, [*names_of(QueryOptions), *CLUSTER, "progress", "out"])
     if not isinstance(inputs, Mapping):
         raise TypeError(
             f"the inputs are a {type(inputs).__name__}: want the path of each table, such as {{'orders': 'lake/orders'}}"
@@ -131,7 +135,7 @@ def query(
         raise InvalidJobError("new reads the new files of the first table, which is a DataFrame: put a path first")
     if "duckdb" not in options and coordinator is None:
         options["duckdb"] = find_duckdb()
-    args = ["query", "--progress=json", *cluster(coordinator, token_file)]
+    args = ["query", "--progress=json", *cluster(launch, coordinator, token_file)]
     has_output = out is not None or bool(options.get("out_table"))
     returns_rows = not has_output and not options.get("dry_run")
     if returns_rows:

@@ -74,7 +74,8 @@ def environment(storage: Storage | None, args: Sequence[str]) -> dict[str, str]:
     """Returns the environment of the call of the binary with these arguments."""
     if not storage:
         return dict(os.environ)
-    by_variable = args[0] in _CLUSTER_VERBS and os.environ.get("SLUICE_COORDINATOR", "").strip()
+    launches = any(a.startswith("--launch=") for a in args)  # a launcher inherits the environment
+    by_variable = args[0] in _CLUSTER_VERBS and not launches and os.environ.get("SLUICE_COORDINATOR", "").strip()
     if by_variable or any(a.startswith("--coordinator=") for a in args):
         raise InvalidJobError(
             "storage_options: a cluster uses its own credentials, and is sent none: "

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from sluice._keys import CompactOptions, ConvertOptions, JobOptions, KeepOptions, Storage, VerifyOptions
 from sluice._notes import warn_of
-from sluice._options import check, cluster, flags, names_of, output
+from sluice._options import CLUSTER, Launch, check, cluster, flags, names_of, output
 from sluice._paths import Path, text_of, texts_of
 from sluice._preview import result_of
 from sluice._process import run as call
@@ -23,6 +23,7 @@ def repartition(
     data: Path | Iterable[Path],
     out: Path | None = None,
     *,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -40,12 +41,13 @@ def repartition(
         data: A file, a directory, a glob, a URL or a list of them, or a Delta table. With catalog, write an Iceberg
             table as "table:db.events".
         out: A directory, a URL or a Delta table. For Iceberg or Glue, pass out_table="db.events" and catalog instead.
+        launch: A command that starts executors for this job, such as "srun -N 8 --no-kill", or a list of them.
         coordinator: The "HOST:PORT" of a cluster to run the job on. By default it runs on this machine.
         options: The flags of `sluice repartition`. With dry_run=True, nothing changes and you get a `Preview`.
     """
-    check("repartition", options, [*names_of(JobOptions), "coordinator", "token_file", "progress", "out"])
+    check("repartition", options, [*names_of(JobOptions), *CLUSTER, "progress", "out"])
     args = ["repartition", *output("repartition", out, options), "--output=json", "--progress=json"]
-    args += [*cluster(coordinator, token_file), *flags(options), "--", *texts_of(data)]
+    args += [*cluster(launch, coordinator, token_file), *flags(options), "--", *texts_of(data)]
     return result_of(call(args, progress=progress, storage=options.get("storage_options")))
 
 
@@ -92,6 +94,7 @@ def plan(
 def compact(
     path: Path,
     *,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -107,14 +110,18 @@ def compact(
     If you pass unique_by="id", it removes duplicate rows instead of merging files. Add newest_by="ts" to keep the row
     with the highest ts for each id.
     """
-    check("compact", options, [*names_of(CompactOptions), "coordinator", "token_file", "progress"])
-    args = ["compact", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
+    check("compact", options, [*names_of(CompactOptions), *CLUSTER, "progress"])
+    args = ["compact", "--output=json", "--progress=json", *cluster(launch, coordinator, token_file)]
     args += [*flags(options), "--", text_of(path)]
     return _result(call(args, progress=progress, storage=options.get("storage_options")), text_of(path))
 
 
 def keep(
-    *targets: Path, coordinator: str | None = None, token_file: Path | None = None, **options: Unpack[KeepOptions]
+    *targets: Path,
+    launch: Launch = None,
+    coordinator: str | None = None,
+    token_file: Path | None = None,
+    **options: Unpack[KeepOptions],
 ) -> Mapping[str, Any]:
     """Checks several tables and directories, compacts those that need it, and returns a report.
 
@@ -125,19 +132,19 @@ def keep(
     It raises no exception if a table is damaged, unsupported or fails to compact. Check report["faults"], which counts
     such tables, and the "state" and "reason" of each entry in report["tables"].
     """
-    check("keep", options, [*names_of(KeepOptions), "coordinator", "token_file"])
-    args = ["keep", "--output=json", *cluster(coordinator, token_file), *flags(options), "--", *texts_of(targets)]
+    check("keep", options, [*names_of(KeepOptions), *CLUSTER])
+    args = ["keep", "--output=json", *cluster(launch, coordinator, token_file), *flags(options), "--", *texts_of(targets)]
     report: Mapping[str, Any] = call(args, reports_failures=True, storage=options.get("storage_options"))
     warn_of(note for part in (report, *(report.get("tables") or [])) for note in part.get("note_details", []))
     return report
 
 
-def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions]) -> Receipt:
+def run(file: Path, *, launch: Launch = None, progress: Progress = None, **options: Unpack[JobOptions]) -> Receipt:
     """Runs the job in a YAML file. Keyword arguments override the settings in the file."""
-    check("run", options, [*names_of(JobOptions), "progress"])
+    check("run", options, [*names_of(JobOptions), "launch", "progress"])
     if "duckdb" not in options:
         options["duckdb"] = find_duckdb()
-    args = ["run", f"--file={text_of(file)}", "--output=json", "--progress=json", *flags(options)]
+    args = ["run", f"--file={text_of(file)}", "--output=json", "--progress=json", *cluster(launch), *flags(options)]
     return _result(call(args, progress=progress, storage=options.get("storage_options")), "")
 
 

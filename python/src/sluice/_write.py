@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from sluice._errors import SluiceError
 from sluice._keys import LayoutOptions, Names, Storage
-from sluice._options import TABLE_PREFIX, Mode, check, cluster, flags, names_of, output
+from sluice._options import CLUSTER, TABLE_PREFIX, Launch, Mode, check, cluster, flags, names_of, output
 from sluice._pandas import UNNAMED_INDEX, IndexRule
 from sluice._paths import Path, text_of
 from sluice._preview import Preview, result_of
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
 
-_ARGUMENTS = ("partition_by", "mode", "schema", "index", "coordinator", "token_file", "progress", "out")
+_ARGUMENTS = ("partition_by", "mode", "schema", "index", *CLUSTER, "progress", "out")
 
 
 def write_dataset(
@@ -35,6 +35,7 @@ def write_dataset(
     mode: Mode = "error",
     schema: object = None,
     index: bool | None = None,
+    launch: Launch = None,
     coordinator: str | None = None,
     token_file: Path | None = None,
     progress: Progress = None,
@@ -60,6 +61,7 @@ def write_dataset(
             decides the types. The job fails if a chunk does not fit them.
         index: Whether to write a pandas index as a column. By default it is written, except for an unnamed integer
             index. That one is written only if you add rows to a dataset that already stores such an index.
+        launch: A command that starts executors for this job, such as "srun -N 8 --no-kill", or a list of them.
         coordinator: The "HOST:PORT" of a cluster to run the job on. Your rows are stored next to the output until the
             job ends, so both you and the executors must be able to reach it.
         options: The flags of `sluice repartition`. For example, unique_by="id" keeps one row for each id: the one with
@@ -79,6 +81,7 @@ def write_dataset(
             partition_by=partition_by,
             mode=mode,
             index=index,
+            launch=launch,
             coordinator=coordinator,
             token_file=token_file,
             progress=progress,
@@ -125,6 +128,7 @@ class Writer:
         partition_by: Names | None = None,
         mode: Mode = "error",
         index: bool | None = None,
+        launch: Launch = None,
         coordinator: str | None = None,
         token_file: Path | None = None,
         progress: Progress = None,
@@ -133,7 +137,7 @@ class Writer:
         check("Writer", options, [*names_of(LayoutOptions), *_ARGUMENTS])
         given: dict[str, Any] = {"partition_by": partition_by, "mode": mode, **options}
         command = ["repartition", "-", *output("Writer", out, given), "--output=json", "--progress=json"]
-        command += [*cluster(coordinator, token_file), *flags(given)]
+        command += [*cluster(launch, coordinator, token_file), *flags(given)]
         rule = IndexRule(index, lambda: _has_index(out, given))
         self._start(command, schema, rule, progress, options.get("storage_options"))
 
