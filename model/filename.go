@@ -61,6 +61,9 @@ func (p FileName) LacksUUID() bool { return !p.has("{uuid}") }
 // IsNumbered reports whether a partition can have any number of files, from any number of tasks.
 func (p FileName) IsNumbered() bool { return p.has("{task}") && p.has("{file}") }
 
+// HasTask reports whether the pattern tells the files of numbered partitions apart.
+func (p FileName) HasTask() bool { return p.has("{task}") }
+
 // IsPartial reports whether the pattern lacks {task}, {file} or {uuid}, so that two files can get the same name, or
 // takes names from the data.
 func (p FileName) IsPartial() bool {

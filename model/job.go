@@ -710,7 +710,7 @@ func (s *JobSpec) validateJoining(bad func(field, format string, a ...any)) {
 	}
 }
 
-// validateShuffled refuses what contradicts one random order of all rows.
+// validateShuffled refuses what contradicts a random order of the rows.
 func (s *JobSpec) validateShuffled(bad func(field, format string, a ...any)) {
 	if s.ShuffleRows == "" {
 		return
@@ -737,8 +737,6 @@ func (s *JobSpec) validateShuffled(bad func(field, format string, a ...any)) {
 	case len(order) > 0:
 		bad("shuffle_rows", "all rows get a random place, so %s has no meaning: remove one of them",
 			strings.Join(order, ", "))
-	case len(s.PartitionBy) > 0:
-		bad("shuffle_rows", "it makes one order of all rows, without directories: remove --partition-by, or run a job for each directory, with --where on column %q", s.PartitionBy[0])
 	case s.Widen:
 		bad("widen", "it writes files of the dataset again, whose rows keep their order: %s without --shuffle-rows",
 			s.addingVerb())

@@ -17,7 +17,8 @@ const (
 	PartitionRange      PartitionerKind = "range"
 	PartitionRoundRobin PartitionerKind = "round_robin"
 	PartitionNone       PartitionerKind = "none"
-	// PartitionShuffled gives each row a random place among all rows, and each partition an equal number of places.
+	// PartitionShuffled gives each row a random place among all rows of its directory, and each partition there an equal
+	// number of places.
 	PartitionShuffled  PartitionerKind = "shuffled"
 	PartitionDirectory PartitionerKind = "directory" // the directory of the row's file, relative to the input
 	// PartitionSparkBucket is PartitionDirectory for bucketed Spark tables: a partition has the files of one bucket in a
@@ -99,6 +100,8 @@ type Partitioning struct {
 	// Seed and Rows determine the order of shuffled: that of the rows' numbers, 0 to Rows-1; see package permutation.
 	Seed Seed  `json:"seed,omitempty"`
 	Rows int64 `json:"rows,omitempty"`
+	// Directories are set for shuffled with PartitionBy. N and Rows are then the sums over them.
+	Directories []ShuffledDirectory `json:"directories,omitempty"`
 }
 
 // DividedValue is a directory whose rows fill several files. Neighbouring buckets are merged between its cuts.
@@ -139,6 +142,11 @@ func (p Partitioning) Numbered() bool {
 
 // PartitionOf returns the number of the partition that a bucket of a numbered partitioner belongs to.
 func (p Partitioning) PartitionOf(bucket uint32) uint32 { return bucket / uint32(max(p.Parts, 1)) }
+
+// KeyOfPartition returns the key of the partition that a bucket belongs to.
+func (p Partitioning) KeyOfPartition(k PartitionKey) PartitionKey {
+	return PartitionKey{Bucket: p.PartitionOf(k.Bucket), Path: k.Path}
+}
 
 // WithParts returns the partitioning with fewer parts for each partition. 0 means that map tasks sort the rows.
 func (p Partitioning) WithParts(parts int) Partitioning {

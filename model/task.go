@@ -73,6 +73,8 @@ type Split struct {
 	// split in its partition, from 0.
 	SliceRows int64 `json:"slice_rows,omitempty"`
 	Slice     int   `json:"slice,omitempty"`
+	// Before has the rows of earlier splits, for those of Partitioning.Directories that this split continues.
+	Before []DirectoryRows `json:"before,omitempty"`
 }
 
 // Execution selects how rows are moved from their split to their file.

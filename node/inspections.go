@@ -19,4 +19,5 @@ var inspections = append([]inspect.AnyKind{
 	compact.Intact, compact.IntactInTable, verify.WrittenRows, verify.WrittenHash, verify.RewrittenHash,
 	verify.Placed, losers.Keyed,
 	footers.Footers, footers.TextSamples, sample.Picks, partitioning.KeyCounts, footers.Undamaged,
+	partitioning.DirectoryCounts,
 }, losers.Inspections...)

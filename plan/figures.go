@@ -39,7 +39,7 @@ func figures(ctx context.Context, s *survey.Survey, j layout.Job, memory int64,
 	case p.InPlace():
 		f.Partitions = new(layout.Figure{Value: s.Compacted.Partitions, Kind: layout.Exact})
 		f.FilesOut = new(layout.Figure{Value: s.Compacted.Files, Kind: layout.Estimate})
-	case len(p.PartitionBy) == 0:
+	case !p.FindsDirectories():
 		f.Partitions, f.FilesOut = new(e.Partitions), new(e.FilesOut)
 	}
 	if j.Change != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 )
 
-// errNeedsStages reports that a fused task would spill more than the scratch space holds. Only map and reduce tasks
-// can run in passes.
+// errNeedsStages reports that a fused task would spill more than the scratch space holds, or has no memory for the
+// partitions of a random order. Only map and reduce tasks can run in passes, or put such partitions into bands.
 var errNeedsStages = errors.New("the job needs map and reduce tasks")
 
 // growth is how many times larger than the input its spills and map outputs usually are at most.

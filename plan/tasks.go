@@ -108,6 +108,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 		s.Partitioning.Threads = r.ClusterThreads
 	}
 	s = s.WithAttemptMemory(r.SlotMemory, r.Execution)
+	if r.Execution == model.ExecutionFused && s.Partitioning.NeedsBands(s.Schema) {
+		return j, errNeedsStages
+	}
 	for i := known; r.Warn != nil && i < len(s.Notes); i++ {
 		r.Warn(s.Notes[i].Text)
 	}
@@ -130,7 +133,7 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string,
 	if r.Cluster { // the levels keep large values apart only if they can be sliced
 		j.AllowSlices()
 	}
-	j, err = s.ChooseLevels(ctx, j)
+	j, err = s.ChooseLevels(ctx, s.Partitioning.WithEarlierRows(s.Rows(), j))
 	if err == nil {
 		j, err = s.JoinColumns(s.MeasurePieces(ctx, j, m.Threads))
 	}

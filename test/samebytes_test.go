@@ -19,6 +19,7 @@ func TestOutputDoesNotDependOnTheExecutors(t *testing.T) {
 		{"--by", "device_id", "-n", "5"},
 		{"--range-by", "device_id", "--sort-within", "device_id", "-n", "3"},
 		{"--shuffle-rows", "7", "-n", "3"},
+		{"--shuffle-rows", "7", "--partition-by", "platform"},
 	}
 	c := startCluster(t, 1)
 	written := func(flags []string) (files []string) {

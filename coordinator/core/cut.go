@@ -99,6 +99,7 @@ func dividePlan(job model.JobID, p layout.Job) ([]PlanPart, error) {
 			if i == 0 {
 				piece.Rows, piece.Bytes = s.Rows, s.Bytes
 				piece.Slice, piece.SliceRows = s.Slice, s.SliceRows
+				piece.Before = s.Before
 			}
 			splits = append(splits, piece)
 		}
@@ -170,7 +171,7 @@ func chunkBytes(c model.SplitChunk) int {
 func maskedChunkBytes(c model.SplitChunk) int { return chunkBytes(c) + maskJSON*len(c.Masks) }
 
 func splitBytes(s model.Split) int {
-	n := splitJSON
+	n := splitJSON + keyJSON*len(s.Before)
 	if s.SliceRows > 0 {
 		n += keyJSON
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/fetch"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
+	"github.com/sluice-engine/sluice/shuffle/input/placed"
 	"github.com/sluice-engine/sluice/shuffle/pass"
 	"github.com/sluice-engine/sluice/shuffle/read"
 	"github.com/sluice-engine/sluice/shuffle/resources"
@@ -247,14 +248,23 @@ func (r *attempt) openSplit() (_ input.Source, err error) {
 	c := files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads, MemoryBytes: r.MemoryBytes,
 		Uncached: r.uncached(), InTask: true, Computed: r.computed}
 	if r.Conf.Pass == nil {
-		return files.New(c)
+		return r.openFiles(c)
 	}
 	if r.pass, err = pass.New(&r.Conf, r.Spec.Task.Index, r.Threads); err != nil {
 		return nil, err
 	}
 	c.Look, r.pass.Progress = r.pass.Look(r.Spec.Split), func(rows, bytes int64) { r.progress(rows, bytes, 0) }
-	r.pass.Source, err = files.New(c)
+	r.pass.Source, err = r.openFiles(c)
 	return r.pass, err
+}
+
+// openFiles returns all rows of the split.
+func (r *attempt) openFiles(c files.Config) (input.Source, error) {
+	rows, err := files.New(c)
+	if err != nil || !r.Conf.Partitioning.ShufflesDirectories() {
+		return rows, err
+	}
+	return placed.New(rows, &r.Conf, r.Spec.Split, r.Threads)
 }
 
 // namingInput returns the file after which the files of the task are named, whose split has no other file.

@@ -325,7 +325,7 @@ const (
 
 func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full int64) {
 	better := distinct + full
-	if len(p.PartitionBy) > 0 && p.Kind != model.PartitionValue && !p.Merges && e.FilesOut.Value > minFiles &&
+	if p.FindsDirectories() && p.Kind != model.PartitionValue && !p.Merges && e.FilesOut.Value > minFiles &&
 		e.FilesOut.Value > tooManyFiles*better {
 		n, what := int64(p.N), "partitions"
 		if p.Kind == model.PartitionNone {

@@ -22,10 +22,9 @@ func (s *Sizes) LargestHot(n int) (values []model.ValueSize) {
 // HotPartitions returns the sizes of Hot under the keys that users know: those of a numbered partition have its number
 // as their bucket. The keys are in no order, and the parts of a partition have the same one.
 func (s *Sizes) HotPartitions(p model.Partitioning) []model.ValueSize {
-	values, ring := make([]model.ValueSize, 0, len(s.hot)), p.Ring()
+	values := make([]model.ValueSize, 0, len(s.hot))
 	for _, v := range s.hot {
-		v.Key = ring.WithNumber(v.Key)
-		v.Key.Bucket = p.PartitionOf(v.Key.Bucket)
+		v.Key = p.WithNumber(p.KeyOfPartition(v.Key))
 		values = append(values, v)
 	}
 	return values

@@ -84,7 +84,7 @@ func CanPass(c *model.JobConf) bool {
 	if p.Kind == model.PartitionNone || p.Kind == model.PartitionFile || c.Grouped || c.Spec.Limit > 0 {
 		return false
 	}
-	return !p.Numbered() || p.N > 1 || len(p.PartitionBy) > 0 || c.AllowsSeveralFiles()
+	return !p.Numbered() || p.N > 1 || p.FindsDirectories() || c.AllowsSeveralFiles()
 }
 
 // PassPlan is what a plan states about a job that does not fit into its scratch space.

@@ -61,7 +61,7 @@ func expectedSizes(p model.Partitioning, sample PartitionSample, bytes, partitio
 	}
 	buckets := int64(max(p.NumBuckets(), 1))
 	others := max(partitions-int64(len(sample.Shares)), 1)
-	if len(p.PartitionBy) == 0 {
+	if !p.FindsDirectories() {
 		others = buckets
 	}
 	n := min(others, buckets)

@@ -123,8 +123,8 @@ func openPartitions(p model.Partitioning) int64 {
 	switch {
 	case p.Kind == model.PartitionNone:
 		return 1
-	case len(p.PartitionBy) == 0:
-		return int64(p.NumBuckets())
+	case !p.FindsDirectories():
+		return int64(p.NumUsedBuckets())
 	case p.MaxValues == 0:
 		return math.MaxInt64
 	}

@@ -39,6 +39,15 @@ def test_shuffled_rows_need_no_other_option(seed: int, out: Path) -> None:
     assert sorted(got) == list(range(100)) != got
 
 
+def test_each_directory_is_shuffled(out: Path) -> None:
+    frame = pd.DataFrame({"id": range(100), "split": ["train"] * 80 + ["test"] * 20})
+    sluice.write_dataset(frame, out, partition_by=["split"], shuffle_rows=1, n=2)
+    for split, ids in (("train", range(80)), ("test", range(80, 100))):
+        shards = [pd.read_parquet(f)["id"].tolist() for f in sorted(out.glob(f"split={split}/*.parquet"))]
+        assert [len(shard) for shard in shards] == [len(ids) // 2] * 2
+        assert sorted(shards[0] + shards[1]) == list(ids) != shards[0] + shards[1]
+
+
 ROUTES = geopandas.GeoDataFrame({"id": [1]}, geometry=[LineString([(1, 2), (3, 4)])], crs="EPSG:3857")
 
 

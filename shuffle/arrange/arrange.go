@@ -23,7 +23,7 @@ import (
 
 // Arranger arranges one bucket after another, and keeps its buffers. One goroutine at a time uses it.
 type Arranger struct {
-	shuffled  *partition.Shuffled // nil if rows are sorted
+	shuffled  *model.Partitioning // nil if rows are sorted
 	separates bool                // it is a result of NewSeparator
 	keyer     *order.Keyer
 	keyLeaves []decoded
@@ -67,7 +67,7 @@ func New(conf *model.JobConf, out *schema.Schema, o block.Options,
 	collected *parallel.Spares[block.Collected]) (*Arranger, error) {
 	a := &Arranger{PieceRows: pieceRows(conf), collected: collected}
 	if conf.Partitioning.Kind == model.PartitionShuffled {
-		a.shuffled = partition.NewShuffled(&conf.Partitioning)
+		a.shuffled = &conf.Partitioning
 	}
 	var err error
 	if a.keyer, err = order.ForJob(out, conf); err != nil {
@@ -142,8 +142,8 @@ func (a *Arranger) Recycle(p *block.Piece) {
 
 // order determines the order of the rows.
 func (a *Arranger) order(crew *parallel.Crew, bucket uint32, pieces []*block.Piece, rows int) (err error) {
-	if a.shuffled != nil {
-		a.rows, err = a.shuffled.Arrange(bucket, rows, a.rows[:0])
+	if p := a.shuffled; p != nil {
+		a.rows, err = partition.NewShuffled(p, p.DirectoryOf(p.PartitionOf(bucket))).Arrange(bucket, rows, a.rows[:0])
 		return err
 	}
 	if err := a.readKeys(pieces); err != nil {

@@ -2,7 +2,6 @@ package input
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -73,7 +72,7 @@ func (f *Filter) Excludes(rows int64, stats func(leaf int) filter.Stats) bool {
 // next.
 type Selector struct {
 	filter  *Filter
-	readers []LeafReader
+	batches *Batches
 	where   *filter.Evaluator
 }
 
@@ -117,46 +116,15 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 			"%s: row group %d has %d rows, too many for --where: write the file with smaller row groups", g.Path, g.Index,
 			g.Rows)
 	}
-	leaves := s.filter.where.Leaves()
-	if s.readers == nil {
-		s.readers, s.where = make([]LeafReader, len(leaves)), s.filter.where.Evaluator()
-	}
-	for i, leaf := range leaves {
-		var err error
-		if s.readers[i], err = g.Leaves.ReadLeaf(leaf, s.readers[i]); err != nil {
-			return nil, err
-		}
+	if s.batches == nil {
+		s.batches, s.where = NewBatches(s.filter.where.Leaves(), filterRows), s.filter.where.Evaluator()
 	}
 	var rows []uint32
-	all := Stepper{Leaves: g.Leaves, Rows: g.Rows}
-	vecs := make([]*vector.Vector, len(leaves))
-	for at := int64(0); at < g.Rows; {
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-		n := int(min(filterRows, g.Rows-at))
-		for _, leaf := range leaves {
-			n = all.Step(leaf, at, n)
-		}
-		for i, r := range s.readers {
-			var err error
-			vecs[i], err = r.Next(n)
-			short := err == nil && vecs[i].Rows != n
-			if short || errors.Is(err, io.EOF) {
-				err = model.Failf(model.ReasonInput, "%s: row group %d, column %d: fewer than the stated %d rows", g.Path, g.Index,
-					leaves[i], g.Rows)
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		var err error
-		if rows, err = s.where.Select(vecs, n, uint32(at), rows); err != nil {
-			return nil, err
-		}
-		at += int64(n)
-	}
-	return rows, nil
+	err := s.batches.Each(ctx, g, func(first int64, n int, vecs []*vector.Vector) (err error) {
+		rows, err = s.where.Select(vecs, n, uint32(first), rows)
+		return err
+	})
+	return rows, err
 }
 
 // selected reads some rows of a row group.

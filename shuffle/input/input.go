@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/partition"
 )
 
 // Source returns the rows that one attempt of a map task reads, as row groups. An attempt that repeats another one must
@@ -62,6 +63,9 @@ type RowGroup struct {
 	// Picked has the place that each row had in the row group, if the rows of other passes were taken out; else nil.
 	// The partition of a row can depend on its place.
 	Picked []uint32
+	// Buckets has the bucket of each row, also of those that Picked leaves out, if the job shuffles the rows of each
+	// directory.
+	Buckets []uint32
 
 	Rows  int64 // more than 0
 	Bytes int64 // size in the input, for progress reports
@@ -84,6 +88,15 @@ type RowGroup struct {
 	Replaced []unify.Replaced
 	// Release, if set, is called once, when no leaf is read any more.
 	Release func()
+}
+
+// From describes the rows from one on, for a partitioner. It ignores Picked.
+func (g *RowGroup) From(row int64) partition.Source {
+	src := partition.Source{RelPath: g.RelPath, RowGroup: g.Index, FirstRow: row, Number: g.Number + row}
+	if g.Buckets != nil {
+		src.Buckets = g.Buckets[row:]
+	}
+	return src
 }
 
 // Leaves reads the leaves of a row group. Its methods are called by several goroutines at the same time.

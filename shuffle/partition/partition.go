@@ -2,6 +2,7 @@
 package partition
 
 import (
+	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -35,6 +36,8 @@ type Source struct {
 	Number   int64 // of the batch's first row among all rows of the job, if rows are shuffled
 	// Picked has the distance of each row from that first row, if the batch lacks rows of other passes; else nil.
 	Picked []uint32
+	// Buckets has the bucket of each row from that first row on, if the rows of each directory are shuffled.
+	Buckets []uint32
 }
 
 // distance returns how many rows a row of the batch is after FirstRow.
@@ -169,8 +172,8 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 			return nil, err
 		}
 	}
-	if p.Kind == model.PartitionShuffled {
-		a.places = NewShuffled(&p)
+	if p.Kind == model.PartitionShuffled && !p.ShufflesDirectories() {
+		a.places = NewShuffled(&p, 0)
 	}
 	if err := a.addDirColumns(&p, input); err != nil {
 		return nil, err
@@ -374,6 +377,14 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 	return nil
 }
 
+// InRowGroup adds its place to an error of Assign, which may be nil. first is the first row of the batch.
+func InRowGroup(err error, path string, rowGroup int, first int64) error {
+	if bad, ok := errors.AsType[*RowError](err); ok {
+		return model.Failf(model.ReasonUser, "%s: row group %d, row %d: %w", path, rowGroup, first+int64(bad.Row), err)
+	}
+	return err
+}
+
 // Numbers computes the buckets of a batch if they take long and depend on nothing but its rows: those of ranges and of
 // shuffled rows. Otherwise it returns nil. Unlike Assign, it can be called by several goroutines at the same time. keys
 // and out are buffers that are used again.
@@ -388,7 +399,7 @@ func (a *Assigner) Numbers(src Source, vecs []*vector.Vector, rows int, keys *or
 	}
 	out = slices.Grow(out[:0], rows)[:rows]
 	if a.places != nil {
-		return out, a.places.numbers(src, out)
+		return out, a.places.Buckets(src, out)
 	}
 	r.find(vecs, keys, out)
 	return out, nil
@@ -426,7 +437,12 @@ func (a *Assigner) numbers(src Source, vecs []*vector.Vector, known, out []uint3
 	case model.PartitionRange:
 		a.ranges.numbers(vecs, out)
 	case model.PartitionShuffled:
-		return a.places.numbers(src, out)
+		if a.places != nil {
+			return a.places.Buckets(src, out)
+		}
+		for i := range out {
+			out[i] = src.Buckets[src.distance(i)]
+		}
 	default:
 		clear(out)
 	}

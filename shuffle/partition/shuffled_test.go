@@ -11,9 +11,9 @@ import (
 func TestShuffledRowsFillBucketsEvenly(t *testing.T) {
 	for _, c := range []struct{ rows, n, parts int }{{1, 1, 1}, {10, 3, 1}, {1000, 7, 5}, {5, 2, 8}} {
 		p := model.Partitioning{Kind: model.PartitionShuffled, Rows: int64(c.rows), N: c.n, Parts: c.parts, Seed: "3"}
-		s := NewShuffled(&p)
+		s := NewShuffled(&p, 0)
 		buckets := make([]uint32, c.rows)
-		if err := s.numbers(Source{}, buckets); err != nil {
+		if err := s.Buckets(Source{}, buckets); err != nil {
 			t.Fatal(err)
 		}
 		var rows []uint64 // of all buckets, in their new order
@@ -48,8 +48,8 @@ func TestShuffledRowsFillBucketsEvenly(t *testing.T) {
 
 // TestChangedInputIsNoticed has other numbers of rows than the plan.
 func TestChangedInputIsNoticed(t *testing.T) {
-	s := NewShuffled(&model.Partitioning{Kind: model.PartitionShuffled, Rows: 10, N: 2, Parts: 1, Seed: "3"})
-	if err := s.numbers(Source{Number: 8}, make([]uint32, 3)); err == nil {
+	s := NewShuffled(&model.Partitioning{Kind: model.PartitionShuffled, Rows: 10, N: 2, Parts: 1, Seed: "3"}, 0)
+	if err := s.Buckets(Source{Number: 8}, make([]uint32, 3)); err == nil {
 		t.Error("an eleventh row has a place")
 	}
 	if _, err := s.Arrange(0, 4, nil); err == nil {

@@ -64,7 +64,7 @@ func (s *Source) picker() (*picker, error) {
 // Load implements input.Source.
 func (s *Source) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, error) {
 	for {
-		groups, end := s.loadSome(ctx, want)
+		groups, end := input.LoadSome(ctx, s.Source, want, s.threads)
 		if end != nil && !input.IsEnd(end) {
 			return nil, end
 		}
@@ -78,21 +78,6 @@ func (s *Source) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 			return kept, nil
 		}
 	}
-}
-
-// loadSome loads a row group for each thread, as far as the memory of want allows.
-func (s *Source) loadSome(ctx context.Context, want input.Want) (groups []*input.RowGroup, err error) {
-	for held := int64(0); len(groups) == 0 || (len(groups) < s.threads && held < want.Bytes); {
-		more, err := s.Source.Load(ctx, input.Want{Rows: want.Rows, Bytes: want.Bytes - held})
-		groups = append(groups, more...)
-		if err != nil || len(more) == 0 {
-			return groups, err
-		}
-		for _, g := range more {
-			held += g.Memory
-		}
-	}
-	return groups, nil
 }
 
 // pick returns the row groups with the rows of the pass, and releases those that have none.

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -39,7 +37,7 @@ type picker struct {
 	// leaves are those of the locator, and then the others of the keyer.
 	leaves  []int
 	located int
-	readers []input.LeafReader
+	batches *input.Batches
 
 	// These describe the current batch.
 	vecs    []*vector.Vector
@@ -86,35 +84,27 @@ func newPicker(conf *model.JobConf, in *schema.Schema, split int) (p *picker, er
 			p.sorted = append(p.sorted, slices.Index(p.leaves, leaf))
 		}
 	}
-	p.readers, p.vecs = make([]input.LeafReader, len(p.leaves)), make([]*vector.Vector, len(p.leaves))
+	p.batches = input.NewBatches(p.leaves, batchRows)
 	return p, nil
 }
 
 // pick completes the result for a row group.
-func (p *picker) pick(ctx context.Context, g *input.RowGroup, out *picked) (err error) {
+func (p *picker) pick(ctx context.Context, g *input.RowGroup, out *picked) error {
 	if g.Rows > math.MaxUint32 {
 		return model.Failf(model.ReasonInput, "%s: row group %d has %d rows, too many for a job with several passes: "+
 			"write the file with smaller row groups", g.Path, g.Index, g.Rows)
 	}
-	for i, leaf := range p.leaves {
-		if p.readers[i], err = g.Leaves.ReadLeaf(leaf, p.readers[i]); err != nil {
-			return err
-		}
-	}
 	out.rows = make([]uint32, 0, int(min(p.pass.Share*1.1, 1)*float64(g.Rows)))
-	for at := int64(0); at < g.Rows; {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		buckets, err := p.read(g, at)
+	return p.batches.Each(ctx, g, func(at int64, rows int, vecs []*vector.Vector) error {
+		buckets, err := p.locator.Locate(g.From(at), vecs[:p.located], rows)
 		if err != nil {
-			return err
+			return partition.InRowGroup(err, g.Path, g.Index, at)
 		}
+		p.vecs = vecs
 		p.first, p.hasKeys = out.first+at, false
 		p.pickBatch(buckets, uint32(at), out)
-		at += int64(len(buckets))
-	}
-	return nil
+		return nil
+	})
 }
 
 // pickBatch adds the current batch to the result. first is the index of its first row.
@@ -141,31 +131,6 @@ func (p *picker) draw(row int, bucket uint32, out *picked) {
 		out.sample.add(drawn{lot, p.position(row, bucket)})
 		out.threshold = cmp.Or(out.sample.full, out.threshold)
 	}
-}
-
-// read decodes the batch that begins at a row, and returns its buckets.
-func (p *picker) read(g *input.RowGroup, at int64) (buckets []uint32, err error) {
-	all := input.Stepper{Leaves: g.Leaves, Rows: g.Rows}
-	n := int(min(batchRows, g.Rows-at))
-	for _, leaf := range p.leaves {
-		n = all.Step(leaf, at, n)
-	}
-	for i, r := range p.readers {
-		p.vecs[i], err = r.Next(n)
-		if short := err == nil && p.vecs[i].Rows != n; short || errors.Is(err, io.EOF) {
-			err = model.Failf(model.ReasonInput, "%s: row group %d, column %d: fewer than the stated %d rows", g.Path,
-				g.Index, p.leaves[i], g.Rows)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	src := partition.Source{RelPath: g.RelPath, RowGroup: g.Index, FirstRow: at, Number: g.Number + at}
-	buckets, err = p.locator.Locate(src, p.vecs[:p.located], n)
-	if bad, ok := errors.AsType[*partition.RowError](err); ok {
-		err = model.Failf(model.ReasonUser, "%s: row group %d, row %d: %w", g.Path, g.Index, at+int64(bad.Row), err)
-	}
-	return buckets, err
 }
 
 // appendWithin appends the rows of the batch that are between the bounds. first is the index of its first row.

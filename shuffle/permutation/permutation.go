@@ -45,6 +45,9 @@ func New(n, seed uint64) *Order {
 	return o
 }
 
+// Seed returns the seed for one of several independent orders. That of order 0 is the given one.
+func Seed(seed, order uint64) uint64 { return seed + mix(order) }
+
 // mix is the finalizer of SplitMix64.
 func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -144,9 +144,7 @@ func (b *band) flush(ctx context.Context, crew *parallel.Crew) error {
 	if rule.Coalesce && len(rule.PartitionBy) == 0 {
 		b.joinSmall()
 	}
-	partitionOf := func(s *separated) model.PartitionKey {
-		return model.PartitionKey{Bucket: rule.PartitionOf(s.key.Bucket), Path: s.key.Path}
-	}
+	partitionOf := func(s *separated) model.PartitionKey { return rule.KeyOfPartition(s.key) }
 	left := map[model.PartitionKey]int64{}
 	for i := range b.made {
 		left[partitionOf(&b.made[i])] += b.made[i].rows

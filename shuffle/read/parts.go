@@ -132,7 +132,7 @@ func (b *bucket) arrange(crew *parallel.Crew, pieceRows int64, to func(sink.Piec
 func (b *bucket) write(p sink.Piece) error {
 	p.Left = b.left
 	b.left = max(b.left-p.Rows, 0)
-	return b.r.w.Append(model.PartitionKey{Bucket: b.r.Conf.Partitioning.PartitionOf(b.key.Bucket)}, p)
+	return b.r.w.Append(b.r.Conf.Partitioning.KeyOfPartition(b.key), p)
 }
 
 // release releases the collected pieces.

@@ -26,7 +26,7 @@ type naming struct {
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
 	first    int // the part number of task 0; see model.JobConf.PartOf
-	ring     model.Ring
+	rule     *model.Partitioning
 	table    bool
 	plain    bool // see model.TableWriting.PlainNames
 	// own is set if the attempt writes its files in place.
@@ -69,7 +69,7 @@ func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
 		format: cmp.Or(c.Format, model.FormatParquet), delimits: c.Spec.CSVOutDelimiter != "", first: c.PartOf(0),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
-		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt), ring: c.Partitioning.Ring(),
+		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt), rule: &c.Partitioning,
 	}
 }
 
@@ -94,7 +94,7 @@ func (n naming) manifest() string {
 func (n naming) final(key model.PartitionKey, count int) string {
 	number := n.first + n.attempt.Task.Index
 	if n.numbered {
-		number = int(n.ring.WithNumber(key).Bucket)
+		number = int(n.rule.WithNumber(key).Bucket)
 	}
 	if n.pattern.FromData() {
 		return n.fromData(key.Path, number, count)

@@ -390,7 +390,7 @@ func (w *Writer) recordValue(v model.ValueSize) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.values++
-	v.Key = w.names.ring.WithNumber(v.Key)
+	v.Key = w.names.rule.WithNumber(v.Key)
 	w.hot = append(w.hot, v)
 	if len(w.hot) >= 4*model.MaxHotKeys {
 		w.hot = hottest(w.hot)

@@ -1,14 +1,12 @@
 package write
 
 import (
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/parallel"
-	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 )
@@ -210,12 +208,7 @@ func (k *keyStage) assign(b *batch) (err error) {
 	}
 	b.ids = slices.Grow(b.ids[:0], rows)[:rows]
 	if err := assign.AssignPrepared(b.source(), k.vectors(b), rows, b.prepared, b.ids); err != nil {
-		var bad *partition.RowError
-		if errors.As(err, &bad) {
-			return model.Failf(model.ReasonUser, "%s: row group %d, row %d: %w", b.group.Path, b.group.Index,
-				b.first+int64(bad.Row), err)
-		}
-		return err
+		return partition.InRowGroup(err, b.group.Path, b.group.Index, b.first)
 	}
 	k.prepared.Put(b.prepared, 0)
 	b.partitions, b.paths = assign.Keys(), assign.Paths()

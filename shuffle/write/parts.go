@@ -342,8 +342,8 @@ func (d *bucketWriter) pieceLoaders(id uint32, spillReader *spills) (all []func(
 // write passes the pieces of a bucket to the sink, and closes the partition after its last row.
 func (d *bucketWriter) write(crew *parallel.Crew, key model.PartitionKey, pieces []*block.Piece,
 	recycle func(*block.Piece)) error {
-	number := d.Conf.Partitioning.PartitionOf(key.Bucket)
-	out := d.outputs[number]
+	key = d.Conf.Partitioning.KeyOfPartition(key)
+	out := d.outputs[key.Bucket]
 	var err error
 	for _, p := range pieces {
 		if err != nil {
@@ -351,7 +351,7 @@ func (d *bucketWriter) write(crew *parallel.Crew, key model.PartitionKey, pieces
 			continue
 		}
 		if out.partition == nil {
-			out.partition = d.w.Partition(model.PartitionKey{Bucket: number})
+			out.partition = d.w.Partition(key)
 		}
 		out.partition.Share(crew)
 		out.partition.WriteBehind(d.spills == 0)

@@ -57,13 +57,15 @@ func (e extent) bytes() int64 {
 	return input.Share(e.group.Bytes, last, e.group.Rows) - input.Share(e.group.Bytes, e.first, e.group.Rows)
 }
 
-// source identifies the rows of the extent for the round-robin partitioner.
+// source identifies the rows of the extent for partitioners that depend on their places.
 func (e extent) source() partition.Source {
-	if g := e.group; g.Picked != nil {
-		return partition.Source{RelPath: g.RelPath, RowGroup: g.Index, Number: g.Number, Picked: g.Picked[e.first:][:e.rows]}
+	g := e.group
+	if g.Picked == nil {
+		return g.From(e.first)
 	}
-	return partition.Source{RelPath: e.group.RelPath, RowGroup: e.group.Index, FirstRow: e.first,
-		Number: e.group.Number + e.first}
+	src := g.From(0)
+	src.Picked = g.Picked[e.first:][:e.rows]
+	return src
 }
 
 // fill loads row groups until there are enough rows, or they hold enough memory. If there are rows left, at least one

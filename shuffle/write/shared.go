@@ -20,7 +20,7 @@ const (
 func (a *attempt) initAssigner(leaves int) (err error) {
 	p := a.Conf.Partitioning
 	own := pages.MaxPartitions(a.MemoryBytes, leaves)
-	if a.rules.AnyCut && len(p.PartitionBy) > 0 && (p.MaxValues == 0 || p.MaxValues > own) {
+	if a.rules.AnyCut && p.FindsDirectories() && (p.MaxValues == 0 || p.MaxValues > own) {
 		p.MaxValues = own
 	}
 	if a.assign, err = partition.New(p, a.in); err != nil {

@@ -63,21 +63,32 @@ func (r *Reader) PartitionRows(ctx context.Context, j layout.Job, threads int) (
 	for key, n := range rows {
 		out = append(out, layout.PartitionRows{Key: key, Rows: n})
 	}
+	return sortedByPath(out), nil
+}
+
+func sortedByPath(out []layout.PartitionRows) []layout.PartitionRows {
 	slices.SortFunc(out, func(a, b layout.PartitionRows) int {
 		return cmp.Or(cmp.Compare(a.Key.Path, b.Key.Path), cmp.Compare(a.Key.Bucket, b.Key.Bucket))
 	})
-	return out, nil
+	return out
 }
 
 // shuffledRows returns the number of rows of each partition of the kind shuffled.
 func shuffledRows(p model.Partitioning) []layout.PartitionRows {
+	if p.ShufflesDirectories() && len(p.Directories) == 0 {
+		return []layout.PartitionRows{}
+	}
 	p.Parts = 1
-	places := partition.NewShuffled(&p)
 	out := make([]layout.PartitionRows, p.N)
 	for i := range out {
-		out[i] = layout.PartitionRows{Key: model.PartitionKey{Bucket: uint32(i)}, Rows: places.Rows(uint32(i))}
+		key, dir := model.PartitionKey{Bucket: uint32(i)}, p.DirectoryOf(uint32(i))
+		rows := partition.NewShuffled(&p, dir).Rows(key.Bucket)
+		if len(p.Directories) > 0 {
+			key.Path = string(p.Directories[dir].Path)
+		}
+		out[i] = layout.PartitionRows{Key: p.WithNumber(key), Rows: rows}
 	}
-	return out
+	return sortedByPath(out)
 }
 
 // countRows returns the number of rows for each partition ID that the partitioner assigns.

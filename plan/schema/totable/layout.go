@@ -205,7 +205,7 @@ func (t *target) checkLayout(job *compiled.Job, p *schemas.Table) error {
 		flag string
 		set  bool
 	}{
-		{"--shuffle-rows", job.ShuffleRows != ""}, {"--rebalance", job.Rebalance},
+		{"--rebalance", job.Rebalance},
 		{"--initial-partition-num", job.InitialPartitionNum != 0}, {"--min-partition-size", job.MinPartitionSize != 0},
 	} {
 		if o.set && len(p.Fields) > 0 {

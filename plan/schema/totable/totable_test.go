@@ -43,6 +43,6 @@ func TestRowsMustFitAnExistingTable(t *testing.T) {
 		{"mode: overwrite_partitions, input: [ids.csv]", `user: the input has no column "day", by which table out is...`},
 		{"mode: append, partition_by: [id]", "user: partition_by: table out is partitioned by day..."},
 		{"mode: append, widen: true", "user: widen: this option does not change the types of table out..."},
-		{"mode: append, shuffle_rows: 1", "user: --shuffle-rows applies only to outputs without partitions..."},
+		{"mode: append, by: [id], rebalance: true", "user: --rebalance applies only to outputs without partitions..."},
 	}.CheckSurveys(t, fitted)
 }

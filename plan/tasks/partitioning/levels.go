@@ -20,7 +20,7 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
 	byValue := p.Kind == model.PartitionValue
 	mayShare := byValue || (r.OneShuffle && p.NumBuckets() > 1 && !p.RowGroups && !p.Rebalance)
 	fitting := r.fitting(rows.Schema)
-	userDecides := len(p.PartitionBy) > 0 && !rows.Job.PlansSharing() && int64(p.N) <= fitting
+	userDecides := p.FindsDirectories() && !rows.Job.PlansSharing() && int64(p.N) <= fitting
 	if !isShuffle(rows, j) || p.InPlace() || !mayShare || userDecides {
 		return p, 0, nil
 	}
@@ -28,9 +28,9 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
 	if err != nil {
 		return p, 0, err
 	}
-	s := layout.Sharing{Bytes: bytes, Columns: rows.Schema.Columns.NumColumns(), Values: int64(p.NumBuckets()),
+	s := layout.Sharing{Bytes: bytes, Columns: rows.Schema.Columns.NumColumns(), Values: int64(p.NumUsedBuckets()),
 		Segments: segments(j, bytes, r.AttemptMemory), TargetFileBytes: j.Conf.TargetFileBytes, Threads: r.Threads}
-	if len(p.PartitionBy) == 0 && (s.Bands(fitting) == 0 || joinsMany(p, s)) {
+	if !p.FindsDirectories() && (s.Bands(fitting) == 0 || joinsMany(p, s)) {
 		return p, 0, nil // a sample could only show that a task has fewer partitions
 	}
 	v := newValueSampler(rows, p)
@@ -45,8 +45,8 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader,
 		p, err = v.withSharedValues(ctx, &j.Conf, s, bytes)
 		return p, values, err
 	}
-	if len(p.PartitionBy) == 0 && int64(p.NumBuckets()) > fitting && p.Kind != model.PartitionRange {
-		s.Values = int64(p.NumBuckets()) // the memory must suffice, whatever the sample has missed
+	if !p.FindsDirectories() && int64(p.NumUsedBuckets()) > fitting && p.Kind != model.PartitionRange {
+		s.Values = int64(p.NumUsedBuckets()) // the memory must suffice, whatever the sample has missed
 	}
 	if n := s.Bands(fitting); r.OneShuffle && n > 0 && (byValue || p.Spread > 0 || n <= p.NumBuckets()) {
 		p, err = v.withBands(ctx, s, bytes, n)

@@ -37,6 +37,8 @@ type Result struct {
 	Threads int
 	// Slices states that several tasks may write a partition.
 	Slices bool
+	// directories is set if the job shuffles the rows of each directory.
+	directories *directoryCounts
 	// commonestKey is the part of the rows that has the most frequent key of Rule's ranges, if these have parts.
 	commonestKey float64
 	// uneven has the parts that Rule lacks because of a frequent key.

@@ -2,7 +2,9 @@ package partitioning_test
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -44,6 +46,33 @@ func TestPartitionsGetEqualSharesOfTheSelectedRows(t *testing.T) {
 		counted, err := s.Rows().PartitionRows(t.Context(), j, 1)
 		rows := lists.Of(counted, func(p layout.PartitionRows) int64 { return p.Rows })
 		return fmt.Sprint(s.Partitioning.Rule.Kind, " ", rows), err
+	})
+}
+
+func TestDirectoriesGetFilesForTheirOwnRowsAndBytes(t *testing.T) {
+	rows := "id int, kind string, body string"
+	random, photo := rand.NewChaCha8([32]byte{}), make([]byte, 64<<10)
+	for id := range 100 {
+		kind, body := "text", ""
+		if id%10 == 9 {
+			_, _ = random.Read(photo)
+			kind, body = "photo", hex.EncodeToString(photo)
+		}
+		rows += fmt.Sprintf("; %d,%s,x%s", id, kind, body)
+	}
+	plantest.Enter(t, plantest.Files{"in/0.parquet": rows})
+	const job = "shuffle_rows: 1, partition_by: [kind], "
+	plantest.Cases{
+		{job + "n: 20", "kind=text 90 20, kind=photo 10 10"},
+		{job + "max_rows_per_file: 40", "kind=text 90 3, kind=photo 10 1"},
+		{job + "where: id > 8 and id < 12", "kind=photo 1 1, kind=text 2 1"},
+		{job + "target_file_size: 64KiB", "kind=text 90 1, kind=photo 10 10"},
+		{job + "target_file_size: 64KiB, file_name: '{value}'", "kind=text 90 1, kind=photo 10 1"},
+		{job + "max_rows_per_file: 40, file_name: 'data-{file}'", "user: file_name: it gives 3 files..."},
+	}.CheckSurveys(t, func(_ *testing.T, s *survey.Survey) (any, error) {
+		return strings.Join(lists.Of(s.Partitioning.Rule.Directories, func(d model.ShuffledDirectory) string {
+			return fmt.Sprintf("%s %d %d", d.Path, d.Rows, d.Files)
+		}), ", "), nil
 	})
 }
 

@@ -88,15 +88,15 @@ func (r *Result) ForExecution(job *compiled.Job, sc *schemas.Schema,
 	switch {
 	case p.Parts == 0:
 		return p, nil
+	case p.Kind == model.PartitionShuffled:
+		err := r.setShuffledParts(job, sc, &p, r.RowGroupBytes(job, sc))
+		return p, err
 	case p.Kind == model.PartitionRange && execution != model.ExecutionFused:
 		if hot, err := r.hasHotKey(job, sc); hot || err != nil || !r.OneShuffle {
 			return p.WithParts(0), err
 		}
 	}
 	parts, err := r.parts(job, sc, &p, r.RowGroupBytes(job, sc))
-	if p.Kind == model.PartitionShuffled { // its parts need no bounds, so there can also be more than before
-		p.Parts = parts
-	}
 	return p.WithParts(parts), err
 }
 

@@ -75,7 +75,7 @@ func LargestCollected(j *layout.Job) layout.Figure {
 // samplePartitions finds the large partitions, if the values of the rows decide their sizes.
 func (u *scratchUse) samplePartitions(ctx context.Context, rows *sample.Reader) error {
 	p := u.conf.Partitioning
-	if rows.Schema.Input.Rows == 0 || (len(p.PartitionBy)+len(p.By) == 0 && !p.InPlace()) {
+	if rows.Schema.Input.Rows == 0 || (!p.FindsDirectories() && len(p.By) == 0 && !p.InPlace()) {
 		return nil
 	}
 	v := newValueSampler(rows, p)

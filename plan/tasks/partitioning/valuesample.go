@@ -51,7 +51,7 @@ func newValueSampler(rows *sample.Reader, rule model.Partitioning) *valueSampler
 }
 
 // isEven reports whether the rows of every split are spread evenly over all partitions, whatever their values are.
-func (v *valueSampler) isEven() bool { return len(v.rule.By)+len(v.rule.PartitionBy) == 0 }
+func (v *valueSampler) isEven() bool { return len(v.rule.By) == 0 && !v.rule.FindsDirectories() }
 
 // segment describes some consecutive rows of a split.
 type segment struct {
@@ -64,8 +64,8 @@ type segment struct {
 func (v *valueSampler) valuesOfSegment(ctx context.Context, splits []model.Split,
 	rows float64) (s segment, err error) {
 	most := int64(math.MaxInt64)
-	if len(v.rule.PartitionBy) == 0 {
-		most = int64(v.rule.NumBuckets())
+	if !v.rule.FindsDirectories() {
+		most = int64(v.rule.NumUsedBuckets())
 	}
 	if v.isEven() {
 		s.selected = float64(cmp.Or(v.rule.Rows, v.in.Rows)) / float64(v.in.Rows)
@@ -108,7 +108,7 @@ func (v *valueSampler) countSplits(ctx context.Context, splits []model.Split) ([
 	var rows []int64 // to read from each
 	var numGroups []int
 	for _, split := range splits {
-		all := v.groupsOf(split, files)
+		all := groupsOf(v.in, split, files)
 		n := min(countedRows*int64(len(all))/max(split.Rows, 1)+2, countedGroups, max(int64(len(all))/countedShare, 1))
 		own := sample.Spread(all, int(n))
 		groups, numGroups = append(groups, own...), append(numGroups, len(own))
@@ -193,14 +193,14 @@ func (v *valueSampler) weigh(ctx context.Context, bytes int64) (weighing, error)
 }
 
 // groupsOf returns the row groups or ranges of a split. files has the index of each path.
-func (v *valueSampler) groupsOf(split model.Split, files map[string]int) (refs []sample.RowGroup) {
+func groupsOf(in *footers.Input, split model.Split, files map[string]int) (refs []sample.RowGroup) {
 	for _, c := range split.Chunks {
 		file := files[c.Path]
 		for _, rg := range c.RowGroups {
 			refs = append(refs, sample.RowGroup{File: file, Index: rg})
 		}
 		ranges := lists.Set(c.Ranges)
-		for rg, g := range v.in.Files[file].RowGroups {
+		for rg, g := range in.Files[file].RowGroups {
 			if ranges[model.ByteRange{Offset: g.Start, Length: g.Bytes}] {
 				refs = append(refs, sample.RowGroup{File: file, Index: rg})
 			}

@@ -381,7 +381,9 @@ type Split struct {
 	// The rows that the task writes, if the split is one of several of a partition; else 0.
 	SliceRows int64 `protobuf:"varint,5,opt,name=slice_rows,json=sliceRows" json:"slice_rows,omitempty"`
 	// The number of the split in its partition, from 0.
-	Slice         int64 `protobuf:"varint,6,opt,name=slice" json:"slice,omitempty"`
+	Slice int64 `protobuf:"varint,6,opt,name=slice" json:"slice,omitempty"`
+	// The rows of earlier splits, for those of the partitioning's directories that this split continues.
+	Before        []*DirectoryRows `protobuf:"bytes,317,rep,name=before" json:"before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,6 +460,68 @@ func (x *Split) GetSlice() int64 {
 	return 0
 }
 
+func (x *Split) GetBefore() []*DirectoryRows {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+// DirectoryRows is a number of rows of a ShuffledDirectory.
+type DirectoryRows struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the directory in the partitioning.
+	Directory int64 `protobuf:"varint,1,opt,name=directory" json:"directory,omitempty"`
+	// The number of rows.
+	Rows          int64 `protobuf:"varint,2,opt,name=rows" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DirectoryRows) Reset() {
+	*x = DirectoryRows{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DirectoryRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DirectoryRows) ProtoMessage() {}
+
+func (x *DirectoryRows) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DirectoryRows.ProtoReflect.Descriptor instead.
+func (*DirectoryRows) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *DirectoryRows) GetDirectory() int64 {
+	if x != nil {
+		return x.Directory
+	}
+	return 0
+}
+
+func (x *DirectoryRows) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
 // Partitioning is the rule that determines the partition of each row.
 type Partitioning struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -524,13 +588,15 @@ type Partitioning struct {
 	NullIfEmpty []string `protobuf:"bytes,270,rep,name=null_if_empty,json=nullIfEmpty" json:"null_if_empty,omitempty"`
 	// Whether the empty texts of other columns get a directory of their own. Otherwise they fail the task.
 	KeepsEmptyText bool `protobuf:"varint,271,opt,name=keeps_empty_text,json=keepsEmptyText" json:"keeps_empty_text,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// For the kind shuffled with partition_by: all directories, in the order of their first rows.
+	Directories   []*ShuffledDirectory `protobuf:"bytes,317,rep,name=directories" json:"directories,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Partitioning) Reset() {
 	*x = Partitioning{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +608,7 @@ func (x *Partitioning) String() string {
 func (*Partitioning) ProtoMessage() {}
 
 func (x *Partitioning) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +621,7 @@ func (x *Partitioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partitioning.ProtoReflect.Descriptor instead.
 func (*Partitioning) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{4}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Partitioning) GetKind() string {
@@ -775,6 +841,95 @@ func (x *Partitioning) GetKeepsEmptyText() bool {
 	return false
 }
 
+func (x *Partitioning) GetDirectories() []*ShuffledDirectory {
+	if x != nil {
+		return x.Directories
+	}
+	return nil
+}
+
+// ShuffledDirectory is a directory whose rows have a random order of their own.
+type ShuffledDirectory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the directory, in Sluice's own spelling.
+	Path []byte `protobuf:"bytes,1,opt,name=path" json:"path,omitempty"`
+	// The number of its rows.
+	Rows int64 `protobuf:"varint,2,opt,name=rows" json:"rows,omitempty"`
+	// The number of its first partition.
+	First int64 `protobuf:"varint,3,opt,name=first" json:"first,omitempty"`
+	// The number of its partitions.
+	Files int64 `protobuf:"varint,4,opt,name=files" json:"files,omitempty"`
+	// The number of buckets that each of its partitions uses.
+	Parts         int64 `protobuf:"varint,5,opt,name=parts" json:"parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShuffledDirectory) Reset() {
+	*x = ShuffledDirectory{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShuffledDirectory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShuffledDirectory) ProtoMessage() {}
+
+func (x *ShuffledDirectory) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShuffledDirectory.ProtoReflect.Descriptor instead.
+func (*ShuffledDirectory) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ShuffledDirectory) GetPath() []byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *ShuffledDirectory) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ShuffledDirectory) GetFirst() int64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *ShuffledDirectory) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *ShuffledDirectory) GetParts() int64 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
 // Curve divides the rows of a directory into sections of a space-filling curve.
 type Curve struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -790,7 +945,7 @@ type Curve struct {
 
 func (x *Curve) Reset() {
 	*x = Curve{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +957,7 @@ func (x *Curve) String() string {
 func (*Curve) ProtoMessage() {}
 
 func (x *Curve) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +970,7 @@ func (x *Curve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Curve.ProtoReflect.Descriptor instead.
 func (*Curve) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Curve) GetPath() []byte {
@@ -852,7 +1007,7 @@ type DividedValue struct {
 
 func (x *DividedValue) Reset() {
 	*x = DividedValue{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +1019,7 @@ func (x *DividedValue) String() string {
 func (*DividedValue) ProtoMessage() {}
 
 func (x *DividedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1032,7 @@ func (x *DividedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DividedValue.ProtoReflect.Descriptor instead.
 func (*DividedValue) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DividedValue) GetPath() []byte {
@@ -905,7 +1060,7 @@ type Steps struct {
 
 func (x *Steps) Reset() {
 	*x = Steps{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -917,7 +1072,7 @@ func (x *Steps) String() string {
 func (*Steps) ProtoMessage() {}
 
 func (x *Steps) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -930,7 +1085,7 @@ func (x *Steps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steps.ProtoReflect.Descriptor instead.
 func (*Steps) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Steps) GetBounds() [][]byte {
@@ -991,7 +1146,7 @@ type Dialect struct {
 
 func (x *Dialect) Reset() {
 	*x = Dialect{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1158,7 @@ func (x *Dialect) String() string {
 func (*Dialect) ProtoMessage() {}
 
 func (x *Dialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1171,7 @@ func (x *Dialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialect.ProtoReflect.Descriptor instead.
 func (*Dialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Dialect) GetEncoding() string {
@@ -1195,7 +1350,7 @@ type ColumnForm struct {
 
 func (x *ColumnForm) Reset() {
 	*x = ColumnForm{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1362,7 @@ func (x *ColumnForm) String() string {
 func (*ColumnForm) ProtoMessage() {}
 
 func (x *ColumnForm) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1375,7 @@ func (x *ColumnForm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnForm.ProtoReflect.Descriptor instead.
 func (*ColumnForm) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ColumnForm) GetField() int64 {
@@ -1342,7 +1497,7 @@ type TextOptions struct {
 
 func (x *TextOptions) Reset() {
 	*x = TextOptions{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1354,7 +1509,7 @@ func (x *TextOptions) String() string {
 func (*TextOptions) ProtoMessage() {}
 
 func (x *TextOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1367,7 +1522,7 @@ func (x *TextOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextOptions.ProtoReflect.Descriptor instead.
 func (*TextOptions) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TextOptions) GetCsvDelimiter() string {
@@ -1547,7 +1702,7 @@ type ReduceRange struct {
 
 func (x *ReduceRange) Reset() {
 	*x = ReduceRange{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1714,7 @@ func (x *ReduceRange) String() string {
 func (*ReduceRange) ProtoMessage() {}
 
 func (x *ReduceRange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1727,7 @@ func (x *ReduceRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReduceRange.ProtoReflect.Descriptor instead.
 func (*ReduceRange) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReduceRange) GetLo() uint32 {
@@ -1690,7 +1845,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1857,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1870,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TaskSpec) GetTask() *TaskID {
@@ -1765,7 +1920,7 @@ type Segment struct {
 
 func (x *Segment) Reset() {
 	*x = Segment{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1932,7 @@ func (x *Segment) String() string {
 func (*Segment) ProtoMessage() {}
 
 func (x *Segment) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1945,7 @@ func (x *Segment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Segment.ProtoReflect.Descriptor instead.
 func (*Segment) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Segment) GetDataPath() string {
@@ -1850,7 +2005,7 @@ type MapSource struct {
 
 func (x *MapSource) Reset() {
 	*x = MapSource{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +2017,7 @@ func (x *MapSource) String() string {
 func (*MapSource) ProtoMessage() {}
 
 func (x *MapSource) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +2030,7 @@ func (x *MapSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapSource.ProtoReflect.Descriptor instead.
 func (*MapSource) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MapSource) GetAttempt() *AttemptID {
@@ -1935,7 +2090,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2102,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2115,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BucketSize) GetBucket() uint32 {
@@ -1999,7 +2154,7 @@ type ValueSize struct {
 
 func (x *ValueSize) Reset() {
 	*x = ValueSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2166,7 @@ func (x *ValueSize) String() string {
 func (*ValueSize) ProtoMessage() {}
 
 func (x *ValueSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2179,7 @@ func (x *ValueSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueSize.ProtoReflect.Descriptor instead.
 func (*ValueSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ValueSize) GetKey() *PartitionKey {
@@ -2061,7 +2216,7 @@ type ColumnHash struct {
 
 func (x *ColumnHash) Reset() {
 	*x = ColumnHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2228,7 @@ func (x *ColumnHash) String() string {
 func (*ColumnHash) ProtoMessage() {}
 
 func (x *ColumnHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2241,7 @@ func (x *ColumnHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnHash.ProtoReflect.Descriptor instead.
 func (*ColumnHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ColumnHash) GetName() string {
@@ -2118,7 +2273,7 @@ type ContentHash struct {
 
 func (x *ContentHash) Reset() {
 	*x = ContentHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2285,7 @@ func (x *ContentHash) String() string {
 func (*ContentHash) ProtoMessage() {}
 
 func (x *ContentHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2298,7 @@ func (x *ContentHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentHash.ProtoReflect.Descriptor instead.
 func (*ContentHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ContentHash) GetRows() int64 {
@@ -2190,7 +2345,7 @@ type BadRecords struct {
 
 func (x *BadRecords) Reset() {
 	*x = BadRecords{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2357,7 @@ func (x *BadRecords) String() string {
 func (*BadRecords) ProtoMessage() {}
 
 func (x *BadRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2370,7 @@ func (x *BadRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadRecords.ProtoReflect.Descriptor instead.
 func (*BadRecords) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BadRecords) GetSkipped() int64 {
@@ -2286,7 +2441,7 @@ type BadFile struct {
 
 func (x *BadFile) Reset() {
 	*x = BadFile{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2453,7 @@ func (x *BadFile) String() string {
 func (*BadFile) ProtoMessage() {}
 
 func (x *BadFile) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2466,7 @@ func (x *BadFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadFile.ProtoReflect.Descriptor instead.
 func (*BadFile) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BadFile) GetPath() string {
@@ -2408,7 +2563,7 @@ type MapOutput struct {
 
 func (x *MapOutput) Reset() {
 	*x = MapOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2575,7 @@ func (x *MapOutput) String() string {
 func (*MapOutput) ProtoMessage() {}
 
 func (x *MapOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2588,7 @@ func (x *MapOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapOutput.ProtoReflect.Descriptor instead.
 func (*MapOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MapOutput) GetAttempt() *AttemptID {
@@ -2630,7 +2785,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +2797,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +2810,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Position) GetBucket() uint32 {
@@ -2708,7 +2863,7 @@ type ManifestRef struct {
 
 func (x *ManifestRef) Reset() {
 	*x = ManifestRef{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2875,7 @@ func (x *ManifestRef) String() string {
 func (*ManifestRef) ProtoMessage() {}
 
 func (x *ManifestRef) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2888,7 @@ func (x *ManifestRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRef.ProtoReflect.Descriptor instead.
 func (*ManifestRef) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ManifestRef) GetPath() string {
@@ -2772,7 +2927,7 @@ type FetchCounters struct {
 
 func (x *FetchCounters) Reset() {
 	*x = FetchCounters{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2939,7 @@ func (x *FetchCounters) String() string {
 func (*FetchCounters) ProtoMessage() {}
 
 func (x *FetchCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2952,7 @@ func (x *FetchCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchCounters.ProtoReflect.Descriptor instead.
 func (*FetchCounters) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FetchCounters) GetLocalBytes() int64 {
@@ -2880,7 +3035,7 @@ type WriteOutput struct {
 
 func (x *WriteOutput) Reset() {
 	*x = WriteOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +3047,7 @@ func (x *WriteOutput) String() string {
 func (*WriteOutput) ProtoMessage() {}
 
 func (x *WriteOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +3060,7 @@ func (x *WriteOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteOutput.ProtoReflect.Descriptor instead.
 func (*WriteOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WriteOutput) GetAttempt() *AttemptID {
@@ -3102,7 +3257,7 @@ type WorkTime struct {
 
 func (x *WorkTime) Reset() {
 	*x = WorkTime{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3269,7 @@ func (x *WorkTime) String() string {
 func (*WorkTime) ProtoMessage() {}
 
 func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3282,7 @@ func (x *WorkTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
 func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WorkTime) GetReading() float64 {
@@ -3192,7 +3347,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3359,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3372,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -3302,7 +3457,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3469,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3482,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{28}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -3386,7 +3541,7 @@ type KeySample struct {
 
 func (x *KeySample) Reset() {
 	*x = KeySample{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3553,7 @@ func (x *KeySample) String() string {
 func (*KeySample) ProtoMessage() {}
 
 func (x *KeySample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[29]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3566,7 @@ func (x *KeySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySample.ProtoReflect.Descriptor instead.
 func (*KeySample) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{29}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *KeySample) GetPartition() *PartitionKey {
@@ -3492,7 +3647,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x03crc\x18\x05 \x01(\aR\x03crc\";\n" +
 	"\tByteRange\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length\"\xb1\x01\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\"\xea\x01\n" +
 	"\x05Split\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x123\n" +
 	"\x06chunks\x18\x02 \x03(\v2\x1b.sluice.model.v1.SplitChunkR\x06chunks\x12\x12\n" +
@@ -3500,7 +3655,11 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xca\a\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\x127\n" +
+	"\x06before\x18\xbd\x02 \x03(\v2\x1e.sluice.model.v1.DirectoryRowsR\x06before\"A\n" +
+	"\rDirectoryRows\x12\x1c\n" +
+	"\tdirectory\x18\x01 \x01(\x03R\tdirectory\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\"\x91\b\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3537,7 +3696,14 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06spread\x18\x99\x01 \x01(\x03R\x06spread\x12\x19\n" +
 	"\aspelled\x18\xf0\x01 \x03(\tR\aspelled\x12#\n" +
 	"\rnull_if_empty\x18\x8e\x02 \x03(\tR\vnullIfEmpty\x12)\n" +
-	"\x10keeps_empty_text\x18\x8f\x02 \x01(\bR\x0ekeepsEmptyText\"_\n" +
+	"\x10keeps_empty_text\x18\x8f\x02 \x01(\bR\x0ekeepsEmptyText\x12E\n" +
+	"\vdirectories\x18\xbd\x02 \x03(\v2\".sluice.model.v1.ShuffledDirectoryR\vdirectories\"}\n" +
+	"\x11ShuffledDirectory\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\fR\x04path\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
+	"\x05first\x18\x03 \x01(\x03R\x05first\x12\x14\n" +
+	"\x05files\x18\x04 \x01(\x03R\x05files\x12\x14\n" +
+	"\x05parts\x18\x05 \x01(\x03R\x05parts\"_\n" +
 	"\x05Curve\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12*\n" +
 	"\x04grid\x18\x02 \x03(\v2\x16.sluice.model.v1.StepsR\x04grid\x12\x16\n" +
@@ -3803,97 +3969,101 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_sluice_model_v1_task_proto_goTypes = []any{
-	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
-	(*Mask)(nil),           // 1: sluice.model.v1.Mask
-	(*ByteRange)(nil),      // 2: sluice.model.v1.ByteRange
-	(*Split)(nil),          // 3: sluice.model.v1.Split
-	(*Partitioning)(nil),   // 4: sluice.model.v1.Partitioning
-	(*Curve)(nil),          // 5: sluice.model.v1.Curve
-	(*DividedValue)(nil),   // 6: sluice.model.v1.DividedValue
-	(*Steps)(nil),          // 7: sluice.model.v1.Steps
-	(*Dialect)(nil),        // 8: sluice.model.v1.Dialect
-	(*ColumnForm)(nil),     // 9: sluice.model.v1.ColumnForm
-	(*TextOptions)(nil),    // 10: sluice.model.v1.TextOptions
-	(*ReduceRange)(nil),    // 11: sluice.model.v1.ReduceRange
-	(*TaskSpec)(nil),       // 12: sluice.model.v1.TaskSpec
-	(*Segment)(nil),        // 13: sluice.model.v1.Segment
-	(*MapSource)(nil),      // 14: sluice.model.v1.MapSource
-	(*BucketSize)(nil),     // 15: sluice.model.v1.BucketSize
-	(*ValueSize)(nil),      // 16: sluice.model.v1.ValueSize
-	(*ColumnHash)(nil),     // 17: sluice.model.v1.ColumnHash
-	(*ContentHash)(nil),    // 18: sluice.model.v1.ContentHash
-	(*BadRecords)(nil),     // 19: sluice.model.v1.BadRecords
-	(*BadFile)(nil),        // 20: sluice.model.v1.BadFile
-	(*MapOutput)(nil),      // 21: sluice.model.v1.MapOutput
-	(*Position)(nil),       // 22: sluice.model.v1.Position
-	(*ManifestRef)(nil),    // 23: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil),  // 24: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),    // 25: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),       // 26: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),       // 27: sluice.model.v1.StoreUse
-	(*Progress)(nil),       // 28: sluice.model.v1.Progress
-	(*KeySample)(nil),      // 29: sluice.model.v1.KeySample
-	(*TableFile)(nil),      // 30: sluice.model.v1.TableFile
-	(*PartitionField)(nil), // 31: sluice.model.v1.PartitionField
-	(*SortOrder)(nil),      // 32: sluice.model.v1.SortOrder
-	(*PartitionKey)(nil),   // 33: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),         // 34: sluice.model.v1.TaskID
-	(*AttemptID)(nil),      // 35: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),    // 36: sluice.model.v1.Incarnation
+	(*SplitChunk)(nil),        // 0: sluice.model.v1.SplitChunk
+	(*Mask)(nil),              // 1: sluice.model.v1.Mask
+	(*ByteRange)(nil),         // 2: sluice.model.v1.ByteRange
+	(*Split)(nil),             // 3: sluice.model.v1.Split
+	(*DirectoryRows)(nil),     // 4: sluice.model.v1.DirectoryRows
+	(*Partitioning)(nil),      // 5: sluice.model.v1.Partitioning
+	(*ShuffledDirectory)(nil), // 6: sluice.model.v1.ShuffledDirectory
+	(*Curve)(nil),             // 7: sluice.model.v1.Curve
+	(*DividedValue)(nil),      // 8: sluice.model.v1.DividedValue
+	(*Steps)(nil),             // 9: sluice.model.v1.Steps
+	(*Dialect)(nil),           // 10: sluice.model.v1.Dialect
+	(*ColumnForm)(nil),        // 11: sluice.model.v1.ColumnForm
+	(*TextOptions)(nil),       // 12: sluice.model.v1.TextOptions
+	(*ReduceRange)(nil),       // 13: sluice.model.v1.ReduceRange
+	(*TaskSpec)(nil),          // 14: sluice.model.v1.TaskSpec
+	(*Segment)(nil),           // 15: sluice.model.v1.Segment
+	(*MapSource)(nil),         // 16: sluice.model.v1.MapSource
+	(*BucketSize)(nil),        // 17: sluice.model.v1.BucketSize
+	(*ValueSize)(nil),         // 18: sluice.model.v1.ValueSize
+	(*ColumnHash)(nil),        // 19: sluice.model.v1.ColumnHash
+	(*ContentHash)(nil),       // 20: sluice.model.v1.ContentHash
+	(*BadRecords)(nil),        // 21: sluice.model.v1.BadRecords
+	(*BadFile)(nil),           // 22: sluice.model.v1.BadFile
+	(*MapOutput)(nil),         // 23: sluice.model.v1.MapOutput
+	(*Position)(nil),          // 24: sluice.model.v1.Position
+	(*ManifestRef)(nil),       // 25: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),     // 26: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),       // 27: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),          // 28: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),          // 29: sluice.model.v1.StoreUse
+	(*Progress)(nil),          // 30: sluice.model.v1.Progress
+	(*KeySample)(nil),         // 31: sluice.model.v1.KeySample
+	(*TableFile)(nil),         // 32: sluice.model.v1.TableFile
+	(*PartitionField)(nil),    // 33: sluice.model.v1.PartitionField
+	(*SortOrder)(nil),         // 34: sluice.model.v1.SortOrder
+	(*PartitionKey)(nil),      // 35: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),            // 36: sluice.model.v1.TaskID
+	(*AttemptID)(nil),         // 37: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),       // 38: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	2,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	30, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	32, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
 	1,  // 2: sluice.model.v1.SplitChunk.masks:type_name -> sluice.model.v1.Mask
 	0,  // 3: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
-	7,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	31, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
-	32, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
-	6,  // 7: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
-	5,  // 8: sluice.model.v1.Partitioning.curves:type_name -> sluice.model.v1.Curve
-	7,  // 9: sluice.model.v1.Curve.grid:type_name -> sluice.model.v1.Steps
-	9,  // 10: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	33, // 11: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	33, // 12: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	34, // 13: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
-	3,  // 14: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
-	11, // 15: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	35, // 16: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	36, // 17: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
-	13, // 18: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	33, // 19: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
-	17, // 20: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	35, // 21: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	13, // 22: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
-	15, // 23: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
-	16, // 24: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
-	18, // 25: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
-	20, // 26: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	27, // 27: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
-	19, // 28: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	26, // 29: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	29, // 30: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
-	22, // 31: sluice.model.v1.MapOutput.sample:type_name -> sluice.model.v1.Position
-	35, // 32: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	23, // 33: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	18, // 34: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	16, // 35: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	24, // 36: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	20, // 37: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	27, // 38: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	19, // 39: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	26, // 40: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	18, // 41: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
-	35, // 42: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	27, // 43: sluice.model.v1.Progress.store:type_name -> sluice.model.v1.StoreUse
-	33, // 44: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	4,  // 4: sluice.model.v1.Split.before:type_name -> sluice.model.v1.DirectoryRows
+	9,  // 5: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
+	33, // 6: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	34, // 7: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
+	8,  // 8: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
+	7,  // 9: sluice.model.v1.Partitioning.curves:type_name -> sluice.model.v1.Curve
+	6,  // 10: sluice.model.v1.Partitioning.directories:type_name -> sluice.model.v1.ShuffledDirectory
+	9,  // 11: sluice.model.v1.Curve.grid:type_name -> sluice.model.v1.Steps
+	11, // 12: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
+	35, // 13: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	35, // 14: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	36, // 15: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	3,  // 16: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
+	13, // 17: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
+	37, // 18: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	38, // 19: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	15, // 20: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
+	35, // 21: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	19, // 22: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
+	37, // 23: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	15, // 24: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
+	17, // 25: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
+	18, // 26: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
+	20, // 27: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
+	22, // 28: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	29, // 29: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	21, // 30: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	28, // 31: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	31, // 32: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
+	24, // 33: sluice.model.v1.MapOutput.sample:type_name -> sluice.model.v1.Position
+	37, // 34: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	25, // 35: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	20, // 36: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	18, // 37: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	26, // 38: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	22, // 39: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	29, // 40: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	21, // 41: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	28, // 42: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	20, // 43: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
+	37, // 44: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	29, // 45: sluice.model.v1.Progress.store:type_name -> sluice.model.v1.StoreUse
+	35, // 46: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3909,7 +4079,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
