@@ -101,8 +101,26 @@ func (c *Core) needsStages(j *job) bool {
 	return before != nil && (before.stoppedForPasses() || c.needsStages(before))
 }
 
-// whyTooLarge states the space that a job needs whose pass cannot be smaller; "" if it has no passes.
+// shuffledGrowth allows for rows that compress worse in a random order than in the input.
+const shuffledGrowth = 1.5
+
+// needOfOneShuffledFile estimates the scratch space of a job that shuffles all rows into one file; 0 for other jobs. It
+// has no passes, because each of them would finish a file.
+func (j *job) needOfOneShuffledFile() int64 {
+	p, plan := &j.Conf.Partitioning, j.Profile.Plan
+	if p.Kind != model.PartitionShuffled || p.N > 1 || plan == nil || plan.BytesOut == nil {
+		return 0
+	}
+	return int64(shuffledGrowth * float64(plan.BytesOut.Value))
+}
+
+// whyTooLarge states the space that a job needs whose pass cannot be smaller; "" if that is not known.
 func (c *Core) whyTooLarge(j *job) string {
+	if need := j.needOfOneShuffledFile(); need > 0 {
+		room := c.room(j)
+		return fmt.Sprintf("one file with shuffled rows needs about %s of scratch (several, with -n, need less)",
+			model.Size(max(need*int64(room.Copies), room.Bytes+room.Bytes/4)))
+	}
 	if !j.inPasses() || j.Passes.current().IsEmpty() || j.rewrites(len(j.Stages)-1) {
 		return ""
 	}

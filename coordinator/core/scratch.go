@@ -54,10 +54,7 @@ func (c *Core) failIfNoDiskFits(j *job) {
 	if j != nil && c.awaitsScratch(j) {
 		j.fullDisks = fullDisks{}
 	}
-	if j == nil || !j.live() || j.fullDisks.failures < maxDiskFull {
-		return
-	}
-	if end := j.fullDisks.since.Add(c.cfg.NoExecutorGrace); c.now.Before(end) || c.runsSince(j, end) {
+	if j == nil || !j.live() || !c.hasTriedEnough(j) {
 		return
 	}
 	if j.fullDisks.scratch && c.takeFewerRows(j) {
@@ -65,6 +62,18 @@ func (c *Core) failIfNoDiskFits(j *job) {
 	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: %s; the last failure: %s%s", c.adviceOnSpace(j), j.lastFailed, c.fullDiskNote()))
+}
+
+// hasTriedEnough reports whether a job should stop waiting for a disk with more space. One process gets no further
+// executors, so one failure suffices if the plan agrees that the rows cannot fit.
+func (c *Core) hasTriedEnough(j *job) bool {
+	if need := j.needOfOneShuffledFile(); need > 0 && c.cfg.OneProcess && j.fullDisks.scratch {
+		if room := c.room(j); !room.Limited && room.Bytes > 0 && need > room.Bytes {
+			return true
+		}
+	}
+	end := j.fullDisks.since.Add(c.cfg.NoExecutorGrace)
+	return j.fullDisks.failures >= maxDiskFull && !c.now.Before(end) && !c.runsSince(j, end)
 }
 
 // adviceOnSpace returns what helps a job whose tasks find no disk with enough space.

@@ -99,6 +99,7 @@ func TestPassesWriteWhatOnePassWrites(t *testing.T) {
 		"curve":                {ClusterBy: []string{"device_id", "seq"}, N: 12},
 		"round robin":          {N: 11, Where: "seq > 3", Verify: model.VerifyContent},
 		"random order":         {ShuffleRows: "7", N: 12},
+		"random directories":   {ShuffleRows: "7", N: 5, PartitionBy: types, Where: "seq > 3", Verify: model.VerifyContent},
 		"unique":               {By: device, N: 16, UniqueBy: []string{"device_id", "type"}, Verify: model.VerifyContent},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -228,9 +229,9 @@ func TestAJobThatPassesCannotSaveNamesTheSpaceThatItNeeds(t *testing.T) {
 		spec  model.JobSpec
 		limit int64
 	}{
-		"over 100 times, so it needs about ":                          {model.JobSpec{N: 64}, 8 << 10},
-		"one partition needs about ":                                  {model.JobSpec{ShuffleRows: "1", N: 2}, 600 << 10},
-		"more scratch space than its limit of 600 KiB, and cannot be": {model.JobSpec{ShuffleRows: "1", N: 1}, 600 << 10},
+		"over 100 times, so it needs about ":       {model.JobSpec{N: 64}, 8 << 10},
+		"one partition needs about ":               {model.JobSpec{ShuffleRows: "1", N: 2}, 600 << 10},
+		"one file with shuffled rows needs about ": {model.JobSpec{ShuffleRows: "1", N: 1}, 600 << 10},
 	} {
 		st, err := Run(t.Context(), inStages(t), withLimit(t, c.spec, in, c.limit), nil)
 		if err != nil || st.State != model.JobFailed || !strings.Contains(st.Failure.Message, want) ||
