@@ -129,7 +129,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionMain, "n",
 		"split the rows into `N` partitions; round robin, unless you add --by, --range-by or --cluster-by")
 	j.option(c, sectionMain, "shuffle_rows",
-		"write the rows in random order, for example as training data; the same `SEED`, such as 42, gives the same order")
+		"write the rows of each directory in random order, for example as training data, into -n files of equal length; the same `SEED`, such as 42, gives the same order")
 	j.option(c, sectionMain, "rebalance",
 		"with --by alone: split skewed partitions that exceed the target file size, even if that separates rows with the same key")
 	j.option(c, sectionMain, "no_shuffle",

@@ -46,7 +46,8 @@ func (q *queryFlags) bind(c *cobra.Command) {
 		"if a column of the result needs a wider type than the existing output has (such as double for bigint, or your --type), rewrite the old files; with --new, also accept such input files")
 	q.option(c, sectionAdvanced, "by",
 		"split the input among tasks by `COLUMNS`, which must be keys that the query joins or groups by; with --exec, rows with the same value go to the same task (default: chosen from the query)")
-	q.option(c, sectionAdvanced, "n", "run the query in `N` tasks (default: depends on the size of the input)")
+	q.option(c, sectionAdvanced, "n",
+		"run the query in `N` tasks (default: depends on the size of the input); with --shuffle-rows, write N files in each directory instead")
 	f.StringSliceVar(&q.whole, "whole", nil, "broadcast these small `TABLES` to every task instead of splitting them")
 	f.StringVar(&q.command, "exec", "",
 		"run the shell `COMMAND` in each task instead of SQL; it reads and writes Arrow IPC streams on stdin and stdout")
@@ -89,7 +90,7 @@ func (q *queryFlags) bindResult(c *cobra.Command) {
 		"range-partition the result by `COLUMNS`; add --sort-within with the same columns to sort the whole output")
 	q.option(c, sectionFiles, "cluster_by", clusterByHelp)
 	q.option(c, sectionFiles, "shuffle_rows",
-		"write the rows in random order; the same `SEED`, such as 42, gives the same order only if the query has an ORDER BY without ties")
+		"write the rows of each directory in random order, into -n files; the same `SEED`, such as 42, gives the same order only if the query has an ORDER BY without ties")
 	q.option(c, sectionFiles, "file_name",
 		"name the output files by `PATTERN`, such as data-{file}.parquet; {task} and {file} are counters, and appends also need {uuid}. {value}.csv writes one file per --partition-by value")
 	q.option(c, sectionAdvanced, "drop_directory_names", dropDirectoryNamesHelp)
@@ -148,9 +149,11 @@ func (q *queryFlags) job(a *app, c *cobra.Command, args []string) (job, error) {
 		result += "_"
 	}
 	out.Stages = []model.StageSpec{{Name: result, SQL: strings.TrimRight(strings.TrimSpace(sql), "; \n"), By: out.By,
-		N:     out.N,
 		Whole: q.whole, Exec: q.command, Columns: q.columns}}
-	out.By, out.N = nil, 0
+	out.By = nil
+	if out.ShuffleRows == "" { // otherwise -n counts the files, as in repartition
+		out.Stages[0].N, out.N = out.N, 0
+	}
 	return q.check(c, out)
 }
 
