@@ -54,8 +54,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [slow, e2e, versions, race, tables, keep, iceberg, catalogs, delta, trino, uneven, clouds, deployment,
-               python, platforms, faults, chaos, hosts, launch, fuzz, vulnerabilities, release]
+        part: [slow, e2e, versions, race, tables, keep, iceberg, catalogs, delta, trino, glue, uneven, clouds,
+               deployment, python, platforms, faults, chaos, hosts, launch, fuzz, vulnerabilities, release]
     steps:
       - uses: actions/checkout@v5
         with:

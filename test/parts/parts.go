@@ -48,6 +48,8 @@ var parts = []part{
 		steps: []string{"e2e.delta"}},
 	{name: "trino", subject: "a directory, a bucketed table, Delta and Iceberg next to Trino",
 		steps: []string{"e2e.trino"}},
+	{name: "glue", subject: "Hive tables in an imitation of Glue, next to Trino, with kills and failing calls",
+		steps: []string{"e2e.glue"}},
 	{name: "uneven", subject: "files of uneven data, judged by six engines, and their sizes next to pyarrow's",
 		steps: []string{"e2e.uneven"}},
 	{name: "clouds", subject: "the emulators of Azure and Google Cloud Storage",

@@ -15,6 +15,9 @@
 // The package from_spark runs each call of docs/guides/from-spark.md in PySpark, next to its translation. It uses
 // the newest Spark that Delta supports, and the Spark of the other tests only for Iceberg.
 //
+// The package in_glue checks Hive tables in Glue next to Trino. Its Glue is moto, behind a wrapper that adds limits and
+// faults. TestGlue runs each of its checks as a subtest.
+//
 // TestUnevenData starts Spark and Trino for python/tests/uneven. TestUnevenMemory runs its check of the memory limit.
 //
 // The directory kit has what the scripts share:

@@ -23,7 +23,7 @@ func TestTrinoAfterSluice(t *testing.T) {
 	store.Bucket(t, "lake")
 	k.useS3(strings.TrimPrefix(store.URL, "http://"))
 	k.startCatalog(t.TempDir())
-	trino := k.startTrino(store.URL)
+	trino := k.startTrino(k.trinoCatalogs(store.URL))
 	for _, kind := range []string{"directory", "bucketed", "delta", "iceberg"} {
 		t.Run(kind, func(t *testing.T) {
 			run(t, k.env, k.python, "check_trino_turns.py", k.sluice, trino, kind, "--seed", fmt.Sprint(*firstSeed),
@@ -32,25 +32,31 @@ func TestTrinoAfterSluice(t *testing.T) {
 	}
 }
 
-// trinoCatalogs returns the properties of each catalog. The retentions are 0, so that a history can remove old files.
-func (k *kit) trinoCatalogs(dir, s3Endpoint string) map[string][]string {
+// trinoCatalogs returns the properties of each catalog, after startCatalog. The retentions are 0, so that a history can
+// remove old files.
+func (k *kit) trinoCatalogs(s3Endpoint string) map[string][]string {
+	dir := k.TempDir()
 	return map[string][]string{
 		"hive": {"connector.name=hive", "hive.metastore=file", "hive.metastore.catalog.dir=file://" + dir + "/hive",
 			"hive.security=allow-all", "hive.non-managed-table-writes-enabled=true",
 			"hive.temporary-staging-directory-path=" + dir + "/staging"},
 		"iceberg": {"connector.name=iceberg", "iceberg.catalog.type=rest", "iceberg.rest-catalog.uri=" + k.catalog,
 			"iceberg.expire_snapshots.min-retention=0s", "iceberg.remove_orphan_files.min-retention=0s"},
-		"delta": {"connector.name=delta_lake", "hive.metastore=file",
-			"hive.metastore.catalog.dir=file://" + dir + "/delta", "delta.register-table-procedure.enabled=true",
-			"delta.enable-non-concurrent-writes=true", "delta.vacuum.min-retention=0s",
-			"hive.s3.endpoint=" + s3Endpoint, "hive.s3.path-style-access=true", "hive.s3.region=" + s3test.Region,
-			"hive.s3.aws-access-key=" + s3test.AccessKey, "hive.s3.aws-secret-key=" + s3test.SecretKey},
+		"delta": append(trinoS3(s3Endpoint), "connector.name=delta_lake", "hive.metastore=file",
+			"hive.metastore.catalog.dir=file://"+dir+"/delta", "delta.register-table-procedure.enabled=true",
+			"delta.enable-non-concurrent-writes=true", "delta.vacuum.min-retention=0s"),
 	}
 }
 
-// startTrino starts a server on loopback, after startCatalog, and returns its URL. It runs Java without Trino's
-// launcher, so that the process which the test kills is the server.
-func (k *kit) startTrino(s3Endpoint string) string {
+// trinoS3 returns the properties with which a catalog finds the test's S3 server.
+func trinoS3(endpoint string) []string {
+	return []string{"hive.s3.endpoint=" + endpoint, "hive.s3.path-style-access=true", "hive.s3.region=" + s3test.Region,
+		"hive.s3.aws-access-key=" + s3test.AccessKey, "hive.s3.aws-secret-key=" + s3test.SecretKey}
+}
+
+// startTrino starts a server on loopback with the properties of some catalogs, and returns its URL. It runs Java
+// without Trino's launcher, so that the process which the test kills is the server.
+func (k *kit) startTrino(catalogs map[string][]string) string {
 	k.Helper()
 	env, dir := installFromConda(k.T, "trino", "trino-server", trinoVersion), k.TempDir()
 	home, port := filepath.Join(env, "opt", "trino-server"), k.port()
@@ -62,13 +68,13 @@ func (k *kit) startTrino(s3Endpoint string) string {
 	write("etc/config.properties", "coordinator=true", "http-server.http.port="+port, "discovery.uri="+url,
 		"node.environment=test", "node.bind-ip=127.0.0.1", "node.internal-address=127.0.0.1",
 		"http-server.log.enabled=false", "task.concurrency=1")
-	for name, properties := range k.trinoCatalogs(dir, s3Endpoint) {
-		write("etc/catalog/"+name+".properties", properties...)
-	}
 	// Trino loads all plugins of its directory, so that has only those of the catalogs.
 	must(k.T, os.Mkdir(filepath.Join(dir, "plugin"), 0o777))
-	for _, name := range []string{"hive", "iceberg", "delta-lake"} {
-		must(k.T, os.Symlink(filepath.Join(home, "plugin", name), filepath.Join(dir, "plugin", name)))
+	plugins := map[string]string{"hive": "hive", "iceberg": "iceberg", "delta": "delta-lake"}
+	for name, properties := range catalogs {
+		write("etc/catalog/"+name+".properties", properties...)
+		plugin := filepath.Join("plugin", plugins[name])
+		must(k.T, os.Symlink(filepath.Join(home, plugin), filepath.Join(dir, plugin)))
 	}
 	args := append(k.javaOptions(), "-Djdk.attach.allowAttachSelf=true", "-Dconfig=etc/config.properties",
 		"-cp", filepath.Join(home, "lib", "*"), "io.trino.server.TrinoServer")

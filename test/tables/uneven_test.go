@@ -29,7 +29,7 @@ func TestUnevenData(t *testing.T) {
 	}
 	k := newKit(t)
 	k.startCatalog(t.TempDir())
-	trino := k.startTrino("http://" + loopback.Address(t)) // no table is in a bucket
+	trino := k.startTrino(k.trinoCatalogs("http://" + loopback.Address(t))) // no table is in a bucket
 	python := filepath.Join(venv, "bin", "python")
 	k.env = append(k.env, "SLUICE_BINARY="+k.sluice, "PYSPARK_PYTHON="+python,
 		fmt.Sprintf("PYTHONPATH=%[1]s/python/src:%[1]s/python/tests:%[1]s/test/tables/kit", root))
