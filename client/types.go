@@ -1065,10 +1065,11 @@ type JobProgress = model.JobProgress
 //		// SingleFile makes Out one file, whose ending selects the format. Such a job runs in one process.
 //		SingleFile bool
 //
-//		// Catalog is the Iceberg catalog of the inputs and the output that begin with TablePrefix: a URI, or a name from the
+//		// Catalog is the catalog of the inputs and the output that begin with TablePrefix: a URI, "glue", or a name from the
 //		// configuration of the process that plans the job.
 //		Catalog string
-//		// OutTable is the table in Catalog that the job writes. Normalize sets Out from it.
+//		// OutTable is the table in Catalog that the job writes. Normalize sets Out from it, unless that is the location of
+//		// a directory in Glue.
 //		OutTable string
 //		// AsOf selects the state of the tables in the input: a snapshot, a version, a tag, a branch or a time.
 //		AsOf string
@@ -1343,7 +1344,7 @@ type JobProgress = model.JobProgress
 //	// HasLayout reports whether the options select a partitioner.
 //	func (s *JobSpec) HasLayout() bool
 //
-//	// HasOwnFormat reports whether the user has set Format, in a job with Delta or SingleFile.
+//	// HasOwnFormat reports whether the user has set Format, in a job with Delta, SingleFile or OutTable.
 //	func (s *JobSpec) HasOwnFormat() bool
 //
 //	// HiveColumns are the types of HiveTypes by column. The error is a *SpecError.
@@ -2204,6 +2205,8 @@ type TableFormat = model.TableFormat
 const (
 	TableIceberg TableFormat = model.TableIceberg
 	TableDelta   TableFormat = model.TableDelta
+	// TableHive is a directory of files whose columns and partitions are in Glue.
+	TableHive TableFormat = model.TableHive
 )
 
 // TableReceipt describes the table that a job has changed.
