@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-engine/sluice/dataset/glue/gluetest"
 	"github.com/sluice-engine/sluice/internal/loopback"
+	"github.com/sluice-engine/sluice/storage/s3test"
 )
 
 // sharedCluster is a coordinator and an executor whose files are next to the data, and a user with the role submit.
@@ -27,7 +29,7 @@ var (
 	submitToken   = strings.Repeat("s", 32)
 )
 
-// startSharedCluster starts the cluster. allow are the values of --allow, relative to its directory.
+// startSharedCluster starts the cluster. allow are the values of --allow: URLs, or paths in its directory.
 func startSharedCluster(t *testing.T, allow ...string) *sharedCluster {
 	t.Helper()
 	duckdb, err := filepath.Abs("../bin/duckdb")
@@ -46,7 +48,10 @@ func startSharedCluster(t *testing.T, allow ...string) *sharedCluster {
 	flags := []string{"coordinator", "--listen", c.address, "--data-dir", c.at("data"), "--duckdb", duckdb,
 		"--token-file", c.at("keys/tokens"), "--history", c.at("ops/history")}
 	for _, prefix := range allow {
-		flags = append(flags, "--allow", c.at(prefix))
+		if !strings.Contains(prefix, "://") {
+			prefix = c.at(prefix)
+		}
+		flags = append(flags, "--allow", prefix)
 	}
 	c.coordinator = start(t, clusterLife, flags...)
 	c.executor = start(t, clusterLife, "executor", "--coordinator", c.address, "--token-file", c.at("node/tokens"),
@@ -173,5 +178,35 @@ func TestAllowHoldsAfterLinks(t *testing.T) {
 		if entries, err := os.ReadDir(c.at(dir)); err != nil || len(entries) != 1 {
 			t.Errorf("want %s unchanged, got %v, %v", dir, entries, err)
 		}
+	}
+}
+
+func TestAllowCoversGlueAndItsLocations(t *testing.T) {
+	store, catalog := s3test.Start(t), gluetest.Start(t)
+	store.Bucket(t, "lake")
+	s3test.Env(t, store.URL)
+	catalog.Setenv(t)
+	catalog.AddDatabase("db", "s3://lake/private")
+	for name, location := range map[string]string{"db.open": "s3://lake/open/t", "db.closed": "s3://lake/private/t"} {
+		catalog.AddTable(gluetest.Table{Name: name, Location: location, Columns: []string{"id int"},
+			PartitionKeys: []string{"note string"}})
+	}
+	const load = "repartition @/lake/in --catalog glue --mode append --out-table "
+	const read = "repartition --catalog glue --no-shuffle --mode overwrite --out @/lake/copy table:"
+	startSharedCluster(t, "lake", "s3://lake/open").fails(catalog.URL, load+"db.open")
+	if calls := catalog.Calls(); len(calls) > 0 {
+		t.Errorf("a cluster without the catalog has called it: %v", calls)
+	}
+
+	c := startSharedCluster(t, "lake", "s3://lake/open", catalog.URL)
+	for _, job := range []string{load + "db.open", read + "db.open", "delete db.open --catalog glue --where id=2"} {
+		if r := c.run(job); r.code != 0 || len(catalog.Partitions("db.open")) != 1 {
+			t.Fatalf("want one partition, got %v\n%s", catalog.Partitions("db.open"), r)
+		}
+	}
+	catalog.AddPartition("db.open", "s3://lake/private/old", "old")
+	for _, job := range []string{load + "db.closed", load + "db.new --format parquet", read + "db.closed", read + "db.open",
+		"compact db.closed --catalog glue", "delete db.open --catalog glue --where id=2"} {
+		c.fails(notPermitted, job)
 	}
 }

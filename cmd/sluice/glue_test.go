@@ -79,6 +79,7 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 			s.glue.AddTable(gluetest.Table{Name: "db.csv", Location: "s3://lake/csv", Format: "csv", Columns: []string{"a int"}})
 			s.must("verify in.csv table:db.t --catalog glue")
 			s.must("repartition in.csv --mode append" + toTable)
+			s.wantIn(s.must("status"+inTable), "`sluice compact"+inTable+"`", true)
 			s.must("compact --where \"day = 'a'\"" + inTable)
 			s.wantNumFiles("lake/t", 3)
 			s.must("keep 'table:db.*' --catalog glue --compact-after 0s")
@@ -86,12 +87,37 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 			s.wantIn(s.must("status"+inTable), "6 rows", true)
 			s.wantTable("id", "1|a", "1|a", "2|a", "2|a", "3|b", "3|b")
 		},
+		"a missing or empty table": func(s *glueScene) {
+			verbs := []string{"status" + inTable, "compact" + inTable, "delete --where id=1" + inTable, "gc" + inTable,
+				"head table:db.t --catalog glue"}
+			for _, verb := range verbs {
+				s.wantUnchanged(verb, "does not exist")
+			}
+			s.create("id int", "day string")
+			for _, verb := range verbs {
+				s.must(verb)
+			}
+		},
 		"no partitions": func(s *glueScene) {
 			s.create("id int", "")
 			s.must(s.load("id\n1\n2\n"))
 			s.must("delete --where 'id = 1'" + inTable)
 			s.wantTable("id, typeof(id)", "2|INTEGER|")
 			s.wantUnchanged(s.load("id,day\n1,a\n")+" --mode append --partition-by day", "has no partitions")
+		},
+		"files with any name": func(s *glueScene) {
+			s.create("id int", "")
+			s.parquet("old.parquet", "SELECT unnest([1, 2]) AS id")
+			old, err := os.ReadFile("old.parquet")
+			s.check(err)
+			for _, job := range []string{s.load("id\n2\n") + " --mode overwrite",
+				`query "select distinct id from t" --input t=table:db.t --mode overwrite` + toTable} {
+				s.write("lake/t/20260301_abc", string(old))
+				s.write("lake/t/rows.dat", string(old))
+				s.must("delete --where 'id = 1'" + inTable)
+				s.must(job)
+				s.wantTable("id", "2|")
+			}
 		},
 	})
 }
@@ -118,7 +144,7 @@ func TestGlueHasTheStoredTypes(t *testing.T) {
 			s.parquet("in.parquet", "SELECT 1 AS id, TIMESTAMP '2026-03-01 10:00:00' AS local, "+
 				"TIMESTAMPTZ '2026-03-01 10:00:00Z' AS utc, TIMESTAMP '2026-03-01 10:00:00.25' AS at")
 			s.must("repartition in.parquet --mode append" + toTable)
-			s.must("verify in.parquet table:db.t --catalog glue")
+			s.wantRead("typeof(local), typeof(utc)", "TIMESTAMP,TIMESTAMP")
 			s.must(s.load("id,local,utc,at\n2,2026-03-02 10:00:00,2026-03-02T11:00:00+01:00,2026-03-02 10:00:00\n") +
 				" --mode append")
 			s.wantTable("id, epoch(local) = epoch(utc), hour(local)", "1|true|10|2026-03-01 10:00:00.25",
@@ -253,12 +279,12 @@ func TestOnlyRegisteredPartitionsCount(t *testing.T) {
 				t.Format, t.Parameters = "csv", map[string]string{"skip.header.line.count": "1"}
 			})
 			s.wantRead("count(zip)", "0")
-			s.write("lake/logs/2026/000000_0", "postcode,number\n01234,1\n5,\\N\n")
+			s.write("lake/logs/2026/000000_0", "postcode,number\n01234,1\n5,\\N\n,\n\\N,2\n")
 			s.write("lake/t/k=dropped/000000_0", "postcode,number\n9,9\n")
 			s.glue.AddPartition("db.t", "s3a://lake/logs/2026/", "007")
-			s.wantRead("*", "01234,1,007", "5,,007")
+			s.wantRead("length(zip), n, k", "5,1,007", "1,,007", "0,,007", ",2,007")
 			s.must("convert table:db.t copy.parquet --catalog glue")
-			s.wantRows("FROM 'copy.parquet'", "01234|1|007", "5|NULL|007")
+			s.wantRows("FROM 'copy.parquet'", "01234|1|007", "5|NULL|007", "|NULL|007", "NULL|2|007")
 			s.wantUnchanged(s.load("zip,n,k\n1,1,a\n")+" --mode append", "Parquet")
 		},
 		"JSON": func(s *glueScene) {

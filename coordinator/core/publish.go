@@ -108,8 +108,11 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 		return
 	}
 	text := "the new data is committed, but the old files could not be removed"
+	rest := "removes what is left of the old files"
 	if s == commit.Undo {
 		text = j.describeFailedUndo(f)
+	} else if j.Replacement != nil && j.Replacement.Registration != nil {
+		text, rest = "the new data is committed, but Glue is not up to date", "finishes the job"
 	}
 	// To repeat the job is no advice: a committed append would add its rows twice.
 	command := "sluice gc " + layout.Quote(j.Conf.Out)
@@ -118,7 +121,7 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 		command = ""
 		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
 	} else if s == commit.Finish {
-		advice = "repair that, and `" + command + "` removes what is left of the old files"
+		advice = "repair that, and `" + command + "` " + rest
 	}
 	reason := f.Reason
 	if isOutage(f) || (s == commit.Finish && reason == model.ReasonUser) { // that would state that nothing has changed

@@ -92,7 +92,7 @@ func open(name, region string) (*Catalog, error) {
 		})
 		o.Retryer = retry.NewStandard(func(r *retry.StandardOptions) {
 			r.MaxAttempts, r.RateLimiter = maxTries, ratelimit.None
-			r.Backoff = retry.BackoffDelayerFunc(func(try int, _ error) (time.Duration, error) { return pause(try), nil })
+			r.Backoff = retry.BackoffDelayerFunc(pauseAfter)
 			r.Retryables = append(r.Retryables, retry.RetryableErrorCode{Codes: passing})
 		})
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
@@ -16,9 +17,11 @@ import (
 // Limits on the repetition of a call. Its pauses add up to about half a minute. The coordinator then decides whether the
 // job waits longer.
 const (
-	maxTries   = 10
-	firstPause = 100 * time.Millisecond
-	maxPause   = 10 * time.Second
+	maxTries = 10
+	// maxUnanswered is lower, because the usual cause is a wrong address or a missing route.
+	maxUnanswered = 4
+	firstPause    = 100 * time.Millisecond
+	maxPause      = 10 * time.Second
 )
 
 // Codes of Glue's errors.
@@ -37,6 +40,14 @@ var passing = map[string]struct{}{
 func pause(try int) time.Duration {
 	longest := min(firstPause<<min(try, maxTries), maxPause)
 	return longest/2 + rand.N(longest/2) //nolint:gosec // no secret
+}
+
+// pauseAfter is pause for a try that has failed. Its error ends the repetition.
+func pauseAfter(try int, cause error) (time.Duration, error) {
+	if unsent, ok := errors.AsType[*smithyhttp.RequestSendError](cause); ok && try >= maxUnanswered {
+		return 0, &retry.MaxAttemptsError{Attempt: try, Err: unsent}
+	}
+	return pause(try), nil
 }
 
 // codeOf returns the code of an error that Glue has sent, and otherwise "".
@@ -62,6 +73,10 @@ func failure(action string, err error) error {
 	_, persists := errors.AsType[*retry.MaxAttemptsError](err)
 	if sent, ok := errors.AsType[smithy.APIError](err); ok {
 		err = errors.New(sent.ErrorCode() + ": " + sent.ErrorMessage())
+	} else if unsent, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
+		err = unsent.Err
+	} else if unsigned, ok := errors.AsType[*smithy.OperationError](err); ok {
+		err = unsigned.Err
 	}
 	if err = redact.Error(err); persists {
 		return model.Failf(model.ReasonIO, "Glue cannot %s: %w", action, outage{err})

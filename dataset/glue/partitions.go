@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/glue/types"
 
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats/schemafile"
 	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -90,7 +92,7 @@ func (t *Table) inDirectory(dir string) *Partition {
 }
 
 func (t *Table) partitionOf(stored *types.Partition) (*Partition, error) {
-	own, d := t.stored.StorageDescriptor, cmp.Or(stored.StorageDescriptor, &types.StorageDescriptor{})
+	d := cmp.Or(stored.StorageDescriptor, &types.StorageDescriptor{})
 	p := &Partition{Values: stored.Values, Location: locationOf(aws.ToString(d.Location))}
 	if len(p.Values) != t.Statement.NumDeclared || p.Location == "" {
 		return nil, model.Failf(model.ReasonUser, "the partition %q of table %s lacks a value, or a location in an "+
@@ -100,10 +102,22 @@ func (t *Table) partitionOf(stored *types.Partition) (*Partition, error) {
 	dir, values, _ := t.DirOf(rel + "/")
 	p.Elsewhere = !below || dir != rel || !slices.Equal(values, p.Values)
 	if serDe := serDeOf(d); serDe.SerializationLibrary != nil {
-		sameOptions := isParquet(d) || maps.Equal(serDe.Parameters, serDeOf(own).Parameters)
+		sameOptions := isParquet(d) || t.readsAlike(serDe.Parameters)
 		p.OtherFormat = *serDe.SerializationLibrary != t.Statement.SerDe || !sameOptions
 	}
 	return p, nil
+}
+
+// readsAlike reports whether the text of a partition with some options is read like that of the table. Crawlers give each
+// partition options that change nothing.
+func (t *Table) readsAlike(options map[string]string) bool {
+	other := *t.Statement
+	if other.Options = withLowerKeys(options); maps.Equal(other.Options, t.Statement.Options) {
+		return true
+	}
+	own, _ := (&schemafile.Schema{Table: t.Statement}).Reading(t.Files) // the reader reports its error
+	reading, err := (&schemafile.Schema{Table: &other}).Reading(t.Files)
+	return err == nil && reflect.DeepEqual(reading, own)
 }
 
 // RefuseChange returns the failure of a job that would change the files of a partition with Elsewhere or OtherFormat.

@@ -21,6 +21,8 @@ var (
 	// writersPath matches what Sluice, Hadoop, Spark, Flink and Databricks store next to their data files.
 	writersPath = lazy.Regexp(`(^|/)([._]sluice|_temporary/|\.(spark|hive)-staging|\.part-|_started_|_committed_)|` +
 		`(\.crc|\$folder\$|/)$`)
+	// jobSuffix is what a job adds to the name of a rewritten file that has no suffix.
+	jobSuffix         = lazy.Regexp(`\b(\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})+$`)
 	checksumName      = lazy.Regexp(`(?i)\.(md5|sha\d+)$`)
 	compressionSuffix = lazy.Regexp(`(?i)\.(` + compressions + `)$`)
 	// typeSuffix also matches the shards of models, such as model.ckpt-1000, and numbered files such as train.log.1.

@@ -39,14 +39,20 @@ func IsSpared(file string) bool {
 	case strings.Contains("/"+dir, "/."): // such as .venv or .dvc; no reader finds rows there
 		return true
 	}
+	name = jobSuffix().ReplaceAllString(name, "")
 	isWriters := filenames.Of(name, false) == filenames.Unfinished || checksumName().MatchString(name)
 	return !isWriters && !rowsName().MatchString(name) && hasSuffix(name)
+}
+
+// SparedIn returns IsSpared, or its form for a table in Glue, whose readers find rows in files with any suffix.
+func SparedIn(glue bool) func(file string) bool {
+	return func(file string) bool { return IsSpared(file) && (!glue || IsDocument(file) || !isData(file, 1)) }
 }
 
 // SparedBy returns the test for the files that an overwrite of a whole output leaves.
 func SparedBy(r *layout.Replacement) func(file string) bool {
 	if r.Names == "" {
-		return IsSpared
+		return SparedIn(r.Registration != nil)
 	}
 	names := regexp.MustCompile(r.Names) // the plan has made it from quoted text
 	listed := byPath(r.Files)

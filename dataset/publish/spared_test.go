@@ -16,7 +16,7 @@ func TestAnOverwriteRemovesOnlyFilesOfDatasets(t *testing.T) {
 		false: `a.parquet A.CSV.GZ a.csv.zip a.parquet.bak old/a.orc a.jsonl.1 a.geoparquet 000000_0 000000_0.gz export
 			events.2026-01-30.gz part-00000.txt _SUCCESS _metadata ._SUCCESS.crc a.csv.md5 a.parquet.tmp a.csv._COPYING_
 			_temporary/0/a.bin .spark-staging-1/a.bin .part-0.inprogress.1 day=1/model.pkl day=1/ a_$folder$
-			../_metadata`,
+			../_metadata 000000_0.b5923575-75d4-8c0d-9b5d-bec68bd79677`,
 	} {
 		for file := range strings.FieldsSeq(files) {
 			if IsSpared(file) != want {

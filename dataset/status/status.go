@@ -13,6 +13,8 @@ import (
 // Output describes an output: what it has read, and what it contains.
 type Output struct {
 	Out string `json:"out"`
+	// Glue is set if Out is the directory of a table that was named in Glue.
+	Glue *layout.GlueTable `json:"glue,omitempty"`
 	// ReadList is the directory of the read list, and Version the version that counts. Without a list both are empty, as
 	// are the fields up to Duplicates.
 	ReadList string `json:"read_list"`

@@ -31,6 +31,8 @@ type Reading struct {
 // other is the format of files that are neither CSV nor JSON.
 const other model.Format = "other"
 
+const nullFormat = "serialization.null.format"
+
 // formatsByName has the formats of USING and STORED AS, and those of the classes of Hive without their packages.
 var formatsByName = map[string]model.Format{
 	"csv": model.FormatCSV, "textfile": model.FormatCSV, "lazysimpleserde": model.FormatCSV,
@@ -158,12 +160,15 @@ func (c *clauses) ofCSV() (err error) {
 		d.Quote, d.Escape = "none", escape
 		d.Escapes = true
 	}
-	if null := c.take("serialization.null.format", "nullvalue", "null_format"); null != "" {
+	_, inOptions := c.Options[nullFormat]
+	_, inProperties := c.Properties[nullFormat]
+	switch null := c.take(nullFormat, "nullvalue", "null_format"); {
+	case isDelimited && (null != "" || inOptions || inProperties): // an empty field is then the empty string
+		d.Null = []string{null}
+	case isDelimited:
+		d.Null = []string{`\N`}
+	case null != "":
 		d.Null = []string{null, ""}
-	} else if _, stated := c.Options["serialization.null.format"]; isDelimited && !stated {
-		d.Null = []string{`\N`, ""}
-	} else if isDelimited {
-		d.Null = []string{""}
 	}
 	if c.out.Complete {
 		c.addDefaults(isDelimited)

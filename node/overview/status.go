@@ -67,9 +67,13 @@ func ofFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job) (*status.Outpu
 	if s.Description, err = existing.Summarize(ctx, fsys, job.Out); err != nil {
 		return nil, err
 	}
+	if job.Glue != nil {
+		s.Glue = &job.Glue.GlueTable
+	}
 	found, _, err := existing.Selected(ctx, fsys, job)
 	switch {
-	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
+	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil),
+		err == nil && len(found) == 0:
 		return s, landing.WarnOfRemoved(ctx, fsys, s, places, nil)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, model.Failf(model.ReasonUser, "%s does not exist", job.Out)

@@ -51,6 +51,15 @@ func CollectAt(ctx context.Context, fsys vfs.FS, home string, ref locate.Ref, ca
 	return t.left, t.err
 }
 
+// orDirectory adds the way on to the error about a missing table.
+func orDirectory(err error) error {
+	if !errors.Is(err, table.ErrNoTable) {
+		return err
+	}
+	return model.Failf(model.ReasonUser,
+		"%w; if a job has died before it created the table, give the directory of the table instead", err)
+}
+
 // CollectTable finishes or undoes what dead jobs left in a table of a catalog. It asks the catalog for the directory
 // with their records.
 func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
@@ -62,8 +71,8 @@ func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 			return Collect(ctx, local, found.Location, catalog, s)
 		}
 	}
-	if err != nil && !errors.Is(err, table.ErrNoTable) {
-		return nil, err
+	if err != nil {
+		return nil, orDirectory(err)
 	}
 	t := &tableSweep{catalog: catalog, name: name, sweep: s}
 	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
@@ -74,14 +83,10 @@ func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 		}
 		defer func() { err = errors.Join(err, opened.Close()) }()
 		snapshot, err := opened.Read(ctx, table.ReadOptions{NoFiles: true, NoList: true})
-		if errors.Is(err, table.ErrNoTable) {
-			return model.Failf(model.ReasonUser,
-				"%w; if a job has died before it created the table, give the directory of the table instead", err)
-		}
 		if err == nil {
 			t.collect(ctx, tablejob.Home(snapshot))
 		}
-		return err
+		return orDirectory(err)
 	})
 	return t.left, errors.Join(err, t.err)
 }

@@ -73,7 +73,7 @@ func (j *Job) tableInGlue(ctx context.Context, fsys vfs.FS, name string, isName 
 	t, err := catalog.Table(ctx, name)
 	asksForParquet := j.OutTable != "" && j.Format == model.FormatParquet && j.given.HasOwnFormat()
 	switch {
-	case !errors.Is(err, table.ErrNoTable):
+	case !errors.Is(err, table.ErrNoTable), j.InPlace():
 		return t, err
 	case asksForParquet && isName:
 		return catalog.NewTable(ctx, name, "")

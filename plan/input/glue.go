@@ -174,8 +174,8 @@ func numberFields(fields []table.Field, last *int) {
 	}
 }
 
-// chooseTimestamps decides what Hive's one type of timestamps leaves open. They have no zone, as in Athena and Trino. But
-// a column keeps the zone and the nanoseconds that the newest file states, so that rows leave a table as they came.
+// chooseTimestamps decides what Hive's one type of timestamps leaves open. They have no zone, as in Athena and
+// Trino, whatever the files state. A column has nanoseconds if it has them in the newest file.
 func chooseTimestamps(fsys vfs.FS, fields []table.Field, files []parquet.Found) error {
 	retype := func(fields []table.Field, from, to table.Kind) (some bool) {
 		for _, leaf := range table.Leaves(fields) {
@@ -199,15 +199,7 @@ func chooseTimestamps(fsys vfs.FS, fields []table.Field, files []parquet.Found) 
 	for _, leaf := range parquet.Leaves(f.Schema()) {
 		stored, isTimestamp := leaf.LogicalType().(schema.TimestampLogicalType)
 		i := slices.IndexFunc(fields, func(c table.Field) bool { return strings.EqualFold(c.Name, leaf.ColumnPath()[0]) })
-		if !isTimestamp || i < 0 {
-			continue
-		}
-		switch nanos := stored.TimeUnit() == schema.TimeUnitNanos; {
-		case stored.IsAdjustedToUTC() && nanos:
-			retype(fields[i:i+1], table.Timestamp, table.TimestampTZNS)
-		case stored.IsAdjustedToUTC():
-			retype(fields[i:i+1], table.Timestamp, table.TimestampTZ)
-		case nanos:
+		if isTimestamp && i >= 0 && stored.TimeUnit() == schema.TimeUnitNanos {
 			retype(fields[i:i+1], table.Timestamp, table.TimestampNS)
 		}
 	}

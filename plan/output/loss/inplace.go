@@ -44,10 +44,10 @@ func (g *gate) checkPatterns(context.Context) error {
 		if slices.Contains(in.Job.Input, root) {
 			continue
 		}
-		isRead := lists.Set(pathsOf(in))
+		isRead, isSpared := lists.Set(pathsOf(in)), publish.SparedIn(g.Job.Glue != nil)
 		for _, f := range g.Old {
 			_, isCompanion := filenames.ValuesOf(f.Path)
-			if publish.IsData(f) && !publish.IsSpared(f.Path) && !isCompanion && !isRead[root+"/"+f.Path] {
+			if publish.IsData(f) && !isSpared(f.Path) && !isCompanion && !isRead[root+"/"+f.Path] {
 				return model.Failf(model.ReasonUser, "the job replaces all files in %s, but its input does not select %s, "+
 					"whose rows would be lost: move this file, change the pattern, or choose another --out", g.Job.Out, f.Path)
 			}

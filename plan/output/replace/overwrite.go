@@ -19,9 +19,9 @@ import (
 // overwritten returns the files that an overwrite of a whole output removes.
 func overwritten(s Findings, old []layout.OldFile,
 	dropsKeys bool) (files []layout.OldFile, notes model.Notes, err error) {
-	read := ownInput(s)
+	read, isSpared := ownInput(s), publish.SparedIn(s.Job.Glue != nil)
 	if s.Job.QueriesOutput() {
-		read = queried(old)
+		read = queried(old, isSpared)
 	}
 	var spared []string
 	for _, f := range old {
@@ -30,7 +30,7 @@ func overwritten(s Findings, old []layout.OldFile,
 		switch {
 		case isRead && seen.SameVersion(f):
 			f.Fate, f.Rows = seen.Fate, seen.Rows
-		case !isRead && publish.IsSpared(f.Path):
+		case !isRead && isSpared(f.Path):
 			spared = append(spared, f.Path)
 			continue
 		}
@@ -78,11 +78,11 @@ func ownInput(s Findings) map[string]layout.OldFile {
 }
 
 // queried is ownInput for the result of queries that have read an output with the files old.
-func queried(old []layout.OldFile) map[string]layout.OldFile {
+func queried(old []layout.OldFile, isSpared func(string) bool) map[string]layout.OldFile {
 	read := map[string]layout.OldFile{}
 	for _, f := range old {
 		isInput := publish.IsData(f) || commit.IsEmptyFile(f.Path)
-		if _, isCompanion := filenames.ValuesOf(f.Path); isInput && !publish.IsSpared(f.Path) && !isCompanion {
+		if _, isCompanion := filenames.ValuesOf(f.Path); isInput && !isSpared(f.Path) && !isCompanion {
 			f.Fate = layout.Consumed
 			read[f.Path] = f
 		}

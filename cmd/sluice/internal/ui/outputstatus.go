@@ -147,6 +147,8 @@ func (p *printer) toCompact(s *status.Output) {
 	target := layout.Quote(s.Out)
 	if s.Table != nil && s.Table.Catalog != "" {
 		target += " --catalog " + layout.Quote(s.Table.Catalog)
+	} else if s.Glue != nil {
+		target = layout.Quote(s.Glue.String()) + " --catalog " + layout.Quote(s.Glue.Catalog)
 	}
 	switch {
 	case s.Table != nil && s.Table.NotCompacted != "":

@@ -61,7 +61,7 @@ func wantError(t *testing.T, err error, words string) {
 func TestNamesAreFoundAsByPyiceberg(t *testing.T) {
 	configure(t, `catalog:
   My_Lake: {uri: "https://file", token: 0123, ssl: {cabundle: ca.pem}, warehouse: a}
-  aws: {type: glue}
+  aws: {type: dynamodb}
   database: {uri: "mysql://user:hunter2@host/db"}
   empty: {token: hunter2}`)
 	t.Setenv("PYICEBERG_CATALOG__MY_LAKE__WAREHOUSE", "b")
@@ -72,7 +72,7 @@ func TestNamesAreFoundAsByPyiceberg(t *testing.T) {
 		t.Errorf("got %v, %v, want %s", c.properties, err, want)
 	}
 	for catalog, words := range map[string]string{
-		"aws": "glue.REGION", "database": "REST server", "empty": "PYICEBERG_CATALOG__EMPTY__URI", "other": "my-lake",
+		"aws": "only Glue, REST and SQL", "database": "REST server", "empty": "PYICEBERG_CATALOG__EMPTY__URI", "other": "my-lake",
 		"thrift://host:9083": "Hive Metastore", "https://user:hunter2@host": "user", "https://host?t=hunter2": "parameters",
 	} {
 		_, err := Resolve(catalog)
