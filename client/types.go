@@ -166,6 +166,8 @@ type FileSizes = status.FileSizes
 //
 //	type OutputStatus struct {
 //		Out string
+//		// Glue is set if Out is the directory of a table that was named in Glue.
+//		Glue *GlueTable
 //		// ReadList is the directory of the read list, and Version the version that counts. Without a list both are empty, as
 //		// are the fields up to Duplicates.
 //		ReadList string
@@ -869,6 +871,9 @@ const (
 //
 //	// HasInput reports whether each input file gets its own output files.
 //	func (p FileName) HasInput() bool
+//
+//	// HasTask reports whether the pattern tells the files of numbered partitions apart.
+//	func (p FileName) HasTask() bool
 //
 //	// HasValue reports whether each value of the partition column gets files in place of a directory.
 //	func (p FileName) HasValue() bool
@@ -2510,6 +2515,21 @@ type Directory = layout.Directory
 //	func (e *Explanation) WarnOfState(coordinators []CoordinatorStatus)
 type Explanation = layout.Explanation
 
+// GlueTable identifies a table for a process with another environment. Publish records contain it.
+//
+//	type GlueTable struct {
+//		// Catalog is the value of the option.
+//		Catalog string
+//		Region  string
+//		// Account is "" if Glue has not stated it.
+//		Account  string
+//		Database string
+//		Table    string
+//	}
+//
+//	func (t GlueTable) String() string
+type GlueTable = layout.GlueTable
+
 // InputColumn describes a column of the input.
 //
 //	type InputColumn struct {
@@ -2768,5 +2788,6 @@ type InputStatus = landing.InputStatus
 //		Cert string
 //		// Key is the private key of Cert.
 //		Key string
+//		// contains filtered or unexported fields
 //	}
 type TLSFiles = certs.TLSFiles

@@ -107,13 +107,15 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 		},
 		"files with any name": func(s *glueScene) {
 			s.create("id int", "")
-			s.parquet("old.parquet", "SELECT unnest([1, 2]) AS id")
-			old, err := os.ReadFile("old.parquet")
-			s.check(err)
+			s.write("old.csv", "id\n1\n2\n")
 			for _, job := range []string{s.load("id\n2\n") + " --mode overwrite",
 				`query "select distinct id from t" --input t=table:db.t --mode overwrite` + toTable} {
-				s.write("lake/t/20260301_abc", string(old))
-				s.write("lake/t/rows.dat", string(old))
+				for i, name := range []string{"20260301_abc", "rows.dat"} {
+					old := fmt.Sprintf("lake/old%d.parquet", i)
+					s.must("convert old.csv --type id=int s3://" + old)
+					s.check(os.MkdirAll("lake/t", 0o777))
+					s.check(os.Rename(old, "lake/t/"+name)) // it keeps its ETag
+				}
 				s.must("delete --where 'id = 1'" + inTable)
 				s.must(job)
 				s.wantTable("id", "2|")

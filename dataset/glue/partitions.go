@@ -143,7 +143,7 @@ type Partitions struct {
 }
 
 // Partitions reads all partitions, with one call for each thousand. registering are further directories that count as
-// registered.
+// registered, unless Glue has their values at another location.
 func (t *Table) Partitions(ctx context.Context, registering ...string) (*Partitions, error) {
 	all := &Partitions{table: t, byLocation: map[string]*Partition{}}
 	// Glue's expressions fail for a null in a column of numbers, so Sluice selects the partitions itself.
@@ -166,8 +166,10 @@ func (t *Table) Partitions(ctx context.Context, registering ...string) (*Partiti
 			all.byLocation[p.Location] = p
 		}
 	}
+	taken := lists.Set(lists.Of(all.Foreign(), func(p *Partition) string { return keyOf(p.Values) }))
 	for _, dir := range registering {
-		if p := t.inDirectory(dir); all.byLocation[p.Location] == nil && len(p.Values) == t.Statement.NumDeclared {
+		p := t.inDirectory(dir)
+		if all.byLocation[p.Location] == nil && len(p.Values) == t.Statement.NumDeclared && !taken[keyOf(p.Values)] {
 			all.byLocation[p.Location] = p
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/schemafile"
@@ -73,20 +72,11 @@ func listDirectory(ctx context.Context, r *survey.Request, t *glue.Table) (*list
 	if err := refuseFileOptions(job, r.Purpose); err != nil {
 		return nil, err
 	}
-	registered, err := listing.Divide(ctx, r.FS, t, func() ([]parquet.Found, error) {
-		whole := *job
-		whole.Input, whole.Exclude = []string{t.Location + "/"}, nil
-		in, err := tableformat.InputOf(whole.Spec()).Examine(ctx, r.FS)
-		if err != nil {
-			return nil, err
-		}
-		found, notes, err := listing.Find(ctx, r.FS, &whole, in.List)
-		r.Notes = append(r.Notes, notes...)
-		return found, err
-	})
+	registered, notes, err := listing.OfTable(ctx, r.FS, *job, t)
 	if err != nil {
 		return nil, err
 	}
+	r.Notes = append(r.Notes, notes...)
 	foreign, err := registered.Foreign(ctx, r.FS)
 	if err != nil {
 		return nil, err

@@ -11,10 +11,12 @@ import (
 	"github.com/sluice-engine/sluice/dataset/glue"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/readfs"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -31,9 +33,24 @@ type Registered struct {
 	foreign []parquet.Found
 }
 
+// OfTable is Divide for the input of a job.
+func OfTable(ctx context.Context, fsys vfs.FS, job compiled.Job,
+	t *glue.Table) (r *Registered, notes model.Notes, err error) {
+	job.Input, job.Exclude = []string{t.Location + "/"}, nil
+	r, err = Divide(ctx, fsys, t, func() (found []parquet.Found, _ error) {
+		in, err := tableformat.InputOf(job.Spec()).Examine(ctx, fsys)
+		if err == nil {
+			found, notes, err = Find(ctx, fsys, &job, in.List)
+		}
+		return found, err
+	})
+	return r, notes, err
+}
+
 // Divide lists the location of a table with list, and reads its partitions afterwards: a job that has published in
 // between has then registered its files.
-func Divide(ctx context.Context, fsys vfs.FS, t *glue.Table, list func() ([]parquet.Found, error)) (*Registered, error) {
+func Divide(ctx context.Context, fsys vfs.FS, t *glue.Table,
+	list func() ([]parquet.Found, error)) (*Registered, error) {
 	found, err := list()
 	if err != nil && !errors.Is(err, model.ErrNoFiles) {
 		return nil, err
