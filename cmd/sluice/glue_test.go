@@ -109,7 +109,7 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 			s.create("id int", "")
 			s.write("old.csv", "id\n1\n2\n")
 			for _, job := range []string{s.load("id\n2\n") + " --mode overwrite",
-				`query "select distinct id from t" --input t=table:db.t --mode overwrite` + toTable} {
+				`query "select distinct id from t" --input t=table:db.t --mode overwrite --drop-file-names` + toTable} {
 				for i, name := range []string{"20260301_abc", "rows.dat"} {
 					old := fmt.Sprintf("lake/old%d.parquet", i)
 					s.must("convert old.csv --type id=int s3://" + old)
