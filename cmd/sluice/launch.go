@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os/exec"
@@ -36,10 +37,10 @@ func checkLaunch(flags *pflag.FlagSet) error {
 	if !flags.Changed("launch") {
 		return nil
 	}
-	launchers := flags.Lookup("launch").Value.(pflag.SliceValue).GetSlice()
+	list, ok := flags.Lookup("launch").Value.(pflag.SliceValue)
 	coordinator := flags.Lookup("coordinator")
 	switch {
-	case slices.ContainsFunc(launchers, func(l string) bool { return strings.TrimSpace(l) == "" }):
+	case ok && slices.ContainsFunc(list.GetSlice(), func(l string) bool { return strings.TrimSpace(l) == "" }):
 		return usagef("--launch is empty: give a command that starts a program elsewhere, such as 'ssh HOST'")
 	case givenByUser(coordinator):
 		return usagef("--launch starts a cluster for this job, and --coordinator names one that runs: remove one of them")
@@ -74,15 +75,20 @@ func (a *app) runLaunched(c *cobra.Command, launchers []string, j job, from arri
 		}
 		return path, nil
 	})
+	plan := j
+	plan.Execution, plan.DryRun = string(model.ExecutionStaged), true
+	if j.DryRun {
+		return a.dryRun(ctx, clusterFlags{}, plan, from)
+	}
 	// A mistake should not cost the time in a queue. Only the plan knows whether a missing input is one.
 	missing := slices.ContainsFunc(inputs, func(path string) bool {
 		_, err := a.fs.Stat(path)
 		return errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, "*?[{")
 	})
-	if j.DryRun || (missing && !j.readsStdin() && !j.IsSchedule()) {
-		plan := j
-		plan.Execution, plan.DryRun = string(model.ExecutionStaged), true
-		if err := a.dryRun(ctx, clusterFlags{}, plan, from); err != nil || j.DryRun {
+	if missing && !j.readsStdin() && !j.IsSchedule() {
+		silent := *a
+		silent.stdout = io.Discard
+		if err := silent.dryRun(ctx, clusterFlags{}, plan, from); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -12,9 +13,12 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
-func portOf(lis net.Listener) int { return int(lis.Addr().(*net.TCPAddr).AddrPort().Port()) }
+// parsed returns the address of a TCP socket, which is always valid.
+func parsed(addr net.Addr) netip.AddrPort { return netip.MustParseAddrPort(addr.String()) }
 
-func hostOf(addr net.Addr) string { return addr.(*net.TCPAddr).IP.String() }
+func portOf(lis net.Listener) int { return int(parsed(lis.Addr()).Port()) }
+
+func hostOf(addr net.Addr) string { return parsed(addr).Addr().String() }
 
 // ownAddresses returns the IP addresses at which executors may reach this machine, IPv4 first. Loopback is the last
 // resort: an executor that listens there cannot serve other machines.

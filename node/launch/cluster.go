@@ -101,7 +101,7 @@ func (c *Cluster) listen() (in invitation, err error) {
 	if in.Hosts, err = ownAddresses(); err != nil {
 		return in, err
 	}
-	lis, err := net.Listen("tcp", ":0") //nolint:gosec // nobody knows which interface the executors reach
+	lis, err := net.Listen("tcp", ":0") // nobody knows which interface the executors reach
 	if err != nil {
 		return in, err
 	}

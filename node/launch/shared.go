@@ -79,11 +79,13 @@ func nameIn(path string) string {
 // writtenDir returns the directory for the probe of an output. For one that exists, it prefers the parent on the same
 // file system, because the output may be in use by other programs, or be replaced at this moment.
 func writtenDir(out string) string {
-	resolved, err := filepath.EvalSymlinks(out)
+	// Links are not resolved, because one can lead to another path on each machine.
 	var own, parent syscall.Stat_t
-	if err != nil || syscall.Stat(resolved, &own) != nil || syscall.Stat(filepath.Dir(resolved), &parent) != nil ||
-		own.Dev != parent.Dev {
+	if syscall.Stat(out, &own) != nil || syscall.Stat(filepath.Dir(out), &parent) != nil || own.Dev != parent.Dev {
 		return existing(out)
 	}
-	return filepath.Dir(resolved)
+	if _, err := os.Readlink(out); err == nil {
+		return out
+	}
+	return filepath.Dir(out)
 }
