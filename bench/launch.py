@@ -40,7 +40,7 @@ def main() -> int:
         out = work / "out"
         subprocess.run([sluice, "gen", "events", "--rows", str(arguments.rows), "--files", "20", "--types", "20",
                         "--out", str(work / "in")], check=True)
-        job = [sluice, "repartition", str(work / "in"), "--partition-by", "type", "--out", str(out), "--progress", "none"]
+        job = [sluice, "repartition", str(work / "in"), "--partition-by", "type", "--out", str(out), "--progress=none"]
         with Cluster(sluice, work / "cluster", threads=1) as cluster:
             warm = [*job, "--coordinator", cluster.address]
             launched = [*job, *["--launch", "env"] * cluster.executors, "--threads", str(cluster.threads),

@@ -66,7 +66,7 @@ type admission struct {
 	Listen string
 }
 
-// An executor writes lines "MARK EVENT ID TEXT" to its standard output, which also works if it cannot reach the command.
+// An executor writes lines "MARK EVENT ID TEXT" to its standard output, which works without a way to the command.
 // A launcher may put its own words before them. This format must not change, because other versions refuse in it.
 const (
 	mark         = "sluice-launch:"

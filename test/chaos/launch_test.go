@@ -91,7 +91,7 @@ func TestLaunchGivesTheRowsOfOneProcess(t *testing.T) {
 	})
 }
 
-// slowJob starts the event job on links that make its shuffle take a while, and returns when all nodes have map outputs.
+// slowJob starts the event job on links that slow its shuffle down, and returns when all nodes have map outputs.
 func (s *site) slowJob(flags ...string) *process {
 	s.t.Helper()
 	for _, h := range nodes {

@@ -65,7 +65,8 @@ func (s *site) write(name, text string) string {
 // daemon starts a program on a host, with that host's name, its own directory "local", and its own /run.
 func (s *site) daemon(h host, command ...string) {
 	s.t.Helper()
-	script := `hostname "$0" && mount -t tmpfs none "$1" && mount -t tmpfs none /run && mkdir /run/sshd && shift && exec "$@"`
+	script := `hostname "$0" && mount -t tmpfs none "$1" && mount -t tmpfs none /run && mkdir /run/sshd &&
+		shift && exec "$@"`
 	command[0] = programs.Find(s.t, command[0])
 	line := slices.Concat(s.on(h), []string{"unshare", "--uts", "sh", "-c", script, h.name(), s.path("local")}, command)
 	p := start(s.t, command[0], line[0], line[1:]...)
