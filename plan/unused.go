@@ -23,10 +23,11 @@ func (p *Plan) checkUnusedOptions() error {
 	}
 	notes := noteOnSortedDuplicates(&p.given)
 	if p.readsNoText() {
-		if err := refuseReadingOptions(&p.given); err != nil {
+		convertsText := p.given.Asked().ParsesAny()
+		if err := refuseReadingOptions(&p.given, convertsText); err != nil {
 			return err
 		}
-		notes = append(warnOfTextOptions(&p.given), notes...)
+		notes = append(warnOfTextOptions(&p.given, convertsText), notes...)
 	}
 	if p.queries != nil {
 		p.queries.Notes = append(p.queries.Notes, notes...)
@@ -47,7 +48,7 @@ func (p *Plan) readsNoText() bool {
 }
 
 // refuseReadingOptions refuses a job that reads no text, if its options can only be meant for the text that it writes.
-func refuseReadingOptions(job *compiled.Job) error {
+func refuseReadingOptions(job *compiled.Job, convertsText bool) error {
 	if !formats.IsText(job.Format) {
 		return nil
 	}
@@ -58,9 +59,9 @@ func refuseReadingOptions(job *compiled.Job) error {
 		if job.Format == model.FormatCSV {
 			written += ", and --csv-bom makes Excel recognize that"
 		}
-	case job.Decimal == ",":
+	case job.Decimal == "," && !convertsText:
 		flag, written = "--decimal", "decimal points"
-	case job.CSVBoolean != "" && job.CSVBoolean != "true/false":
+	case job.CSVBoolean != "" && job.CSVBoolean != "true/false" && !convertsText:
 		flag, written = "--csv-boolean", "true and false"
 	default:
 		return nil
@@ -71,7 +72,7 @@ func refuseReadingOptions(job *compiled.Job) error {
 
 // warnOfTextOptions returns a warning for each option for reading text in a job that reads none. An option that
 // describes the output as it is gets none.
-func warnOfTextOptions(job *compiled.Job) (warnings model.Notes) {
+func warnOfTextOptions(job *compiled.Job, convertsText bool) (warnings model.Notes) {
 	writesText := formats.IsText(job.Format)
 	writesCSV := job.Format == model.FormatCSV
 	for _, o := range []struct {
@@ -79,8 +80,8 @@ func warnOfTextOptions(job *compiled.Job) (warnings model.Notes) {
 		unused bool
 	}{
 		{"--encoding", job.Encoding != "" && !writesText},
-		{"--decimal", job.Decimal != "" && !writesText},
-		{"--csv-boolean", job.CSVBoolean != "" && !writesText},
+		{"--decimal", job.Decimal != "" && !writesText && !convertsText},
+		{"--csv-boolean", job.CSVBoolean != "" && !writesText && !convertsText},
 		{"--csv-header", job.CSVHeader && !writesCSV},
 		{"--csv-skip-lines", job.CSVSkipLines > 0},
 		{"--csv-comment", job.CSVComment != ""},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -19,8 +20,8 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// Apply adds the conversions that take place only if the user asks for them: values become text, and numbers and text
-// become times. own are the declarations of the file; a unit in them precedes that of the option.
+// Apply adds the conversions that take place only if the user asks for them: values become text, text becomes values,
+// and numbers become times. own are the declarations of the file; a unit in them precedes that of the option.
 func (m *Mapping) Apply(a *declared.Asked, own declared.Columns) {
 	if len(a.Columns) == 0 {
 		return
@@ -34,6 +35,8 @@ func (m *Mapping) Apply(a *declared.Asked, own declared.Columns) {
 		case l.source < 0 && l.constant == nil && !l.nullInPath:
 			m.applyToTimePart(l, a, own)
 		case l.missing || l.from == nil:
+		case l.nulls && a.Parses(declared.Path(l.column.SchemaNode())):
+			l.parseText(a)
 		case l.nulls:
 			if t, asked := a.Time(declared.Path(l.column.SchemaNode())); asked {
 				l.takeTimes(newTimeReader(l.from, l.column, t, a, own), nil)
@@ -50,9 +53,8 @@ func (m *Mapping) Apply(a *declared.Asked, own declared.Columns) {
 			}
 		}
 	}
-	if len(a.Null) > 0 {
-		m.nullIf(func(text string) bool { return slices.Contains(a.Null, text) })
-	}
+	// As in CSV, a blank text is no value of another type.
+	m.nullIf(func(text string) bool { return strings.TrimSpace(text) == "" || slices.Contains(a.Null, text) })
 }
 
 // applyToTimePart computes a model.TimePart from a column of the file that becomes a time.
@@ -198,13 +200,13 @@ func textTicks(t declared.Time, want declared.Unit, a *declared.Asked) func(v []
 }
 
 // ConvertsIfAsked reports whether a leaf can get another type that stores only some of its values, if the user asks for
-// it: numbers and text become times, and timestamps and decimals get a precision that all readers have.
+// it: text becomes values, numbers become times, and timestamps and decimals get a precision that all readers have.
 func ConvertsIfAsked(from, to schema.Node) bool {
 	if declared.IsTime(to) {
 		return declared.IsNumber(from) || declared.IsText(from) || isCoarser(from, to)
 	}
 	_, decimal := to.LogicalType().(schema.DecimalLogicalType)
-	return decimal && declared.IsWideDecimal(from)
+	return (decimal && declared.IsWideDecimal(from)) || (declared.IsText(from) && declared.IsParsed(to))
 }
 
 // Bound returns the least or the greatest value of a leaf for that of its source; nil if it is not known.

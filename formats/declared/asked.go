@@ -3,13 +3,16 @@ package declared
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 )
@@ -24,10 +27,13 @@ type Asked struct {
 	JSON []string
 	// DateFormat and TimestampFormat are the patterns of text that becomes a time.
 	DateFormat, TimestampFormat string
-	// Null are the texts that become null instead of a time.
+	// Decimal and Boolean are the options for text that becomes a number or a truth value.
+	Decimal, Boolean string
+	// Null are the texts that become null instead of another type.
 	Null []string
 
-	times map[string]Time // by path
+	times  map[string]Time // by path
+	parsed map[string]bool // by path: IsParsed of its type
 }
 
 // Time is a leaf that becomes a timestamp, a date or a time of day.
@@ -47,7 +53,7 @@ type Time struct {
 // reports them.
 func NewAsked(o model.TextOptions, types coltype.List) *Asked {
 	a := &Asked{Columns: types.Columns(), DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat,
-		Null: o.CSVNull, times: map[string]Time{}}
+		Decimal: o.Decimal, Boolean: o.CSVBoolean, Null: o.CSVNull, times: map[string]Time{}, parsed: map[string]bool{}}
 	for _, option := range types {
 		if option.IsUnion() {
 			a.Unions = append(a.Unions, option.Column)
@@ -55,6 +61,7 @@ func NewAsked(o model.TextOptions, types coltype.List) *Asked {
 		for _, leaf := range leavesOf(option) {
 			t := Time{Path: Path(leaf.SchemaNode()), Option: option, Leaf: leaf, Step: option.Unit}
 			delete(a.times, t.Path) // the last option applies
+			a.parsed[t.Path] = IsParsed(leaf.SchemaNode()) && option.Origin == coltype.Given
 			if leaf.LogicalType().Equals(schema.JSONLogicalType{}) {
 				a.JSON = append(a.JSON, t.Path)
 			}
@@ -118,17 +125,46 @@ func (a *Asked) Times() (times []Time) {
 	return times
 }
 
+// Parses reports whether text at a path becomes a type for which IsParsed holds.
+func (a *Asked) Parses(path string) bool {
+	parsed, _ := Find(a.parsed, path)
+	return parsed
+}
+
+// ParsesAny reports whether Parses holds for some path.
+func (a *Asked) ParsesAny() bool { return slices.Contains(slices.Collect(maps.Values(a.parsed)), true) }
+
+// Formats returns the spellings of the numbers and truth values in such text.
+func (a *Asked) Formats() *textvalue.Formats {
+	f := new(textvalue.Formats)
+	if a.Decimal != "" {
+		f.Decimal = a.Decimal[0]
+	}
+	f.True, f.False, _ = strings.Cut(a.Boolean, "/")
+	return f
+}
+
+// IsParsed reports whether a node is a number, a truth value or a UUID, which the option type can make of text.
+func IsParsed(n schema.Node) bool {
+	leaf, isLeaf := n.(*schema.PrimitiveNode)
+	_, isUUID := n.LogicalType().(schema.UUIDLogicalType)
+	_, isHalf := n.LogicalType().(schema.Float16LogicalType)
+	return isLeaf && (isUUID || isHalf || IsNumber(n) || leaf.PhysicalType() == parquet.Types.Boolean)
+}
+
 // Step returns Time.Step of the leaf at a path, or 0.
 func (a *Asked) Step(path string) time.Duration { return a.times[path].Step }
 
 // Truncates returns Time.Truncates of the leaf at a path.
 func (a *Asked) Truncates(path string) bool { return a.times[path].Truncates }
 
-// Converted returns the leaves of a schema with numbers or text that become times, and with times that are truncated.
+// Converted returns the leaves of a schema with text that gets another type, with numbers that become times, and with
+// times that are truncated.
 func (a *Asked) Converted(sc *schema.Schema) (leaves []*schema.Column) {
-	for i := 0; len(a.times) > 0 && i < sc.NumColumns(); i++ {
+	for i := 0; len(a.Columns) > 0 && i < sc.NumColumns(); i++ {
 		n := sc.Column(i).SchemaNode()
-		if t, asked := a.Time(Path(n)); asked && (IsNumber(n) || IsText(n) || (t.Truncates && IsTime(n))) {
+		t, isTime := a.Time(Path(n))
+		if (isTime && (IsNumber(n) || IsText(n) || (t.Truncates && IsTime(n)))) || (IsText(n) && a.Parses(Path(n))) {
 			leaves = append(leaves, sc.Column(i))
 		}
 	}

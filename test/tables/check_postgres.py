@@ -18,8 +18,8 @@ COLUMNS = {
     "id": ("bigint", pa.int64(), "9007199254740993", 9007199254740993),
     "Small count": ("smallint", pa.int16(), "-3", -3),
     "n": ("integer", pa.int32(), "7", 7),
-    "amount": ("numeric(20,2)", pa.decimal128(20, 2), "123456789012345678.91", Decimal("123456789012345678.91")),
-    "fee": ("money", pa.decimal128(19, 2), "-92233720368547758.07", Decimal("-92233720368547758.07")),
+    "amount": ("numeric", pa.decimal128(20, 2), "123456789012345678.91", Decimal("123456789012345678.91")),
+    "fee": ("money", pa.int64(), "-92233720368547758.07", -9223372036854775807),
     "rate": ("numeric", pa.string(), "0.1234567890123456789012", "0.1234567890123456789012"),
     "ratio": ("double precision", pa.float64(), "0.30000000000000004", 0.1 + 0.2),
     "level": ("real", pa.float32(), "-Infinity", float("-inf")),
@@ -31,8 +31,8 @@ COLUMNS = {
     "local": ("timestamp", pa.timestamp("us"), "2026-03-29 02:30:00.000001", dt.datetime(2026, 3, 29, 2, 30, 0, 1)),
     "at": ("timestamptz", pa.timestamp("us", "UTC"), "1890-01-01 09:00+09", dt.datetime(1890, 1, 1, tzinfo=dt.timezone.utc)),
     "photo": ("bytea", pa.binary(), "\\x00ff", b"\x00\xff"),
-    "details": ("jsonb", pa.string(), '{"a": 1}', '{"a": 1}'),
-    "tags": ("text[]", pa.string(), "{a,b}", "{a,b}"),
+    "details": ("jsonb", pa.json_(), '{"a": 1}', '{"a": 1}'),
+    "tags": ("text[]", pa.list_(pa.string()), "{a,b}", ["a", "b"]),
 }
 
 
@@ -62,7 +62,8 @@ def main() -> None:
 
     def check_dataset(rows: list[dict[str, object]]) -> None:
         table = pq.read_table(WORK / "orders")
-        assert table.schema.types == [c[1] for c in COLUMNS.values()], table.schema
+        types = [t.storage_type if isinstance(t, pa.OpaqueType) else t for t in table.schema.types]
+        assert types == [c[1] for c in COLUMNS.values()], table.schema
         assert table.to_pylist() == rows, table.to_pylist()
 
     rows: list[dict[str, object]] = []
@@ -74,11 +75,19 @@ def main() -> None:
     rows.append({name: c[3] for name, c in COLUMNS.items()})
     check_night(rows)
 
-    execute("insert into orders (day) values ('infinity')")
-    done = load(command)
-    assert done.returncode != 0, done.stdout
-    assert "infinity" in done.stderr, done.stderr
-    check_dataset(rows)
+    for column, value, message in (
+        ("amount", "NaN", 'column "amount" has the value "nan" in row 3'),
+        ("amount", "1.005", 'column "amount" has the value "1.005" in row 3'),
+        ("amount", "1e18", 'column "amount" has the value "1000000000000000000" in row 3'),
+        ("day", "infinity", "fails for infinity"),
+        ("at", "-infinity", "fails for infinity"),
+    ):
+        execute(f"insert into orders (id, {column}) values (0, %s)", [value])
+        done = load(command)
+        assert done.returncode != 0, done.stdout
+        assert message in done.stderr, done.stderr
+        check_dataset(rows)
+        execute("delete from orders where id = 0")
 
 
 main()

@@ -164,18 +164,11 @@ func decimals(b array.Builder) Appender {
 	}
 	scale, precision := int(dt.GetScale()), int(dt.GetPrecision())
 	small := func(text []byte) (int64, error) {
-		text = trim(text)
-		if v, ok := parseSmallDecimal(text, scale, precision); ok {
-			return v, nil
-		}
-		x, err := parseDecimal(text, scale, precision)
-		if err != nil {
-			return 0, err
-		}
-		if !x.IsInt64() {
+		v, large, err := ParseDecimal(text, scale, precision)
+		if large != nil {
 			return 0, errDigits
 		}
-		return x.Int64(), nil
+		return v, err
 	}
 	switch b := b.(type) {
 	case *array.Decimal32Builder:
@@ -184,17 +177,13 @@ func decimals(b array.Builder) Appender {
 		return parsed(small, func(v int64) { b.Append(decimal.Decimal64(v)) })
 	case *array.Decimal128Builder:
 		return func(text []byte) error {
-			text = trim(text)
-			if v, ok := parseSmallDecimal(text, scale, precision); ok {
+			v, large, err := ParseDecimal(text, scale, precision)
+			if large != nil {
+				b.Append(decimal128.FromBigInt(large))
+			} else if err == nil {
 				b.Append(decimal128.FromI64(v))
-				return nil
 			}
-			x, err := parseDecimal(text, scale, precision)
-			if err != nil {
-				return err
-			}
-			b.Append(decimal128.FromBigInt(x))
-			return nil
+			return err
 		}
 	case *array.Decimal256Builder:
 		parse := func(text []byte) (*big.Int, error) { return parseDecimal(trim(text), scale, precision) }
@@ -250,14 +239,7 @@ func extension(b, storage array.Builder, f *Formats) (Appender, error) {
 	dt, ok := b.Type().(arrow.ExtensionType)
 	if ok && dt.ExtensionName() == "arrow.uuid" {
 		if b, ok := storage.(*array.FixedSizeBinaryBuilder); ok {
-			return func(text []byte) error {
-				v, err := uuid.ParseBytes(trim(text))
-				if err != nil {
-					return errUUID
-				}
-				b.Append(v[:])
-				return nil
-			}, nil
+			return parsed(ParseUUID, func(v uuid.UUID) { b.Append(v[:]) }), nil
 		}
 	}
 	if p, is := dt.(*PeriodType); is {

@@ -3,8 +3,10 @@ package textvalue
 import (
 	"fmt"
 	"math"
+	"math/big"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/google/uuid"
 )
 
 // ParseInt64 reads a whole number of 64 bits as an Appender does.
@@ -16,6 +18,62 @@ func ParseFloat64(text []byte) (float64, error) {
 		return v, nil
 	}
 	return parseFloat(text, 64)
+}
+
+// The following functions read the values of an Appender without a builder, so several goroutines can call them. After
+// an error they return zero.
+
+// Plain returns a number in the form in which programs write it.
+func (f *Formats) Plain(text []byte) ([]byte, error) {
+	if plain := f.plainNumbers(arrow.FLOAT64); plain != nil {
+		return plain(text)
+	}
+	return text, nil
+}
+
+// ParseInteger reads a whole number of some bits. The result of an unsigned type has the bits of the number.
+func ParseInteger(text []byte, bits int, signed bool) (int64, error) {
+	if signed {
+		return parseInt(text, math.MinInt64>>(64-bits), math.MaxInt64>>(64-bits))
+	}
+	v, err := parseUint(text, math.MaxUint64>>(64-bits))
+	return int64(v), err
+}
+
+// ParseFloatBits reads a floating-point number of 16, 32 or 64 bits, and returns these.
+func ParseFloatBits(text []byte, bits int) (uint64, error) {
+	switch bits {
+	case 16:
+		h, err := parseHalf(text)
+		return uint64(h.Uint16()), err
+	case 32:
+		v, err := parseFloat(text, 32)
+		return uint64(math.Float32bits(float32(v))), err
+	}
+	v, err := ParseFloat64(text)
+	return math.Float64bits(v), err
+}
+
+// ParseDecimal returns the digits of a decimal: in small, or else in large. Nothing is rounded.
+func ParseDecimal(text []byte, scale, precision int) (small int64, large *big.Int, err error) {
+	text = trim(text)
+	if v, ok := parseSmallDecimal(text, scale, precision); ok {
+		return v, nil, nil
+	}
+	x, err := parseDecimal(text, scale, precision)
+	if err == nil && x.IsInt64() {
+		return x.Int64(), nil, nil
+	}
+	return 0, x, err
+}
+
+// ParseUUID reads a UUID.
+func ParseUUID(text []byte) (uuid.UUID, error) {
+	v, err := uuid.ParseBytes(trim(text))
+	if err != nil {
+		return uuid.Nil, errUUID
+	}
+	return v, nil
 }
 
 // NewStamps returns a function that reads timestamps of a type as an Appender does, and returns their ticks.

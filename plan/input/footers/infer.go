@@ -210,7 +210,7 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 			fields = append(fields, arrow.Field{Name: name, Type: dt, Nullable: true})
 		}
 		for _, i := range found {
-			if f == model.FormatArrow && r.becomesTime(fields[i]) {
+			if f == model.FormatArrow && r.isMapped(fields[i]) {
 				continue // the mapping converts it, as it does for Parquet files
 			}
 			if r.hasUnit(t) || t.Truncates {
@@ -247,8 +247,8 @@ func (r *recordReader) isField(columns *arrow.Schema, name string) bool {
 	return n != nil
 }
 
-// becomesTime reports whether the option type makes times of numbers or text in a column.
-func (r *recordReader) becomesTime(column arrow.Field) bool {
+// isMapped reports whether the option type converts text in a column, or makes times of its numbers.
+func (r *recordReader) isMapped(column arrow.Field) bool {
 	sc, err := arrowlane.ToParquet(arrow.NewSchema([]arrow.Field{column}, nil))
 	return err == nil && len(r.Job.Asked().Converted(sc)) > 0
 }

@@ -156,7 +156,7 @@ func (b *builder) applyGivenTypes() error {
 }
 
 // readerConverts reports whether the reader of text or Arrow files gives a column the type of the option. It leaves the
-// conversion of Arrow's numbers and text to times to the mapping.
+// conversion of Arrow's text, and of its numbers to times, to the mapping.
 func (b *builder) readerConverts(column string) bool {
 	if b.out.Input.HasOwnSchemas() {
 		return false
