@@ -98,6 +98,11 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 				s.must(verb)
 			}
 		},
+		"no credentials": func(s *glueScene) {
+			s.people()
+			s.Setenv("AWS_ACCESS_KEY_ID", "")
+			s.wantUnchanged("status"+inTable, "AWS_PROFILE")
+		},
 		"no partitions": func(s *glueScene) {
 			s.create("id int", "")
 			s.must(s.load("id\n1\n2\n"))

@@ -86,7 +86,14 @@ func open(name, region string) (*Catalog, error) {
 	c := &Catalog{name: name, configured: configured, account: orNil(configured.Property("glue.id"))}
 	c.client = api.NewFromConfig(cfg, func(o *api.Options) {
 		o.BaseEndpoint = cmp.Or(orNil(configured.Property("glue.endpoint")), o.BaseEndpoint)
-		sender := o.HTTPClient
+		sender, login := o.HTTPClient, o.Credentials
+		o.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+			found, err := login.Retrieve(ctx)
+			if err != nil {
+				err = loginError{err}
+			}
+			return found, err
+		})
 		o.HTTPClient = smithyhttp.ClientDoFunc(func(r *http.Request) (*http.Response, error) {
 			return echo.Clean(sender.Do(r))
 		})

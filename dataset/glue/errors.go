@@ -3,6 +3,7 @@ package glue
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -63,6 +64,16 @@ type outage struct{ error }
 
 func (outage) Unreached() model.Unreached { return model.UnreachedOutage }
 
+// loginError is a failure to get credentials.
+type loginError struct{ cause error }
+
+func (e loginError) Unwrap() error { return e.cause }
+
+func (e loginError) Error() string {
+	return fmt.Sprintf("there are no credentials for AWS: set AWS_PROFILE or AWS_ACCESS_KEY_ID, or log in again (%.130v)",
+		e.cause)
+}
+
 var errPartOfBatch = outage{errors.New("it keeps leaving out a part of each request")}
 
 // failure returns the error of a call for the user, and nil for nil. action completes "Glue cannot".
@@ -71,12 +82,12 @@ func failure(action string, err error) error {
 		return err
 	}
 	_, persists := errors.AsType[*retry.MaxAttemptsError](err)
-	if sent, ok := errors.AsType[smithy.APIError](err); ok {
+	if login, ok := errors.AsType[loginError](err); ok {
+		err = login
+	} else if sent, ok := errors.AsType[smithy.APIError](err); ok {
 		err = errors.New(sent.ErrorCode() + ": " + sent.ErrorMessage())
 	} else if unsent, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
 		err = unsent.Err
-	} else if unsigned, ok := errors.AsType[*smithy.OperationError](err); ok {
-		err = unsigned.Err
 	}
 	if err = redact.Error(err); persists {
 		return model.Failf(model.ReasonIO, "Glue cannot %s: %w", action, outage{err})
