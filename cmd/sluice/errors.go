@@ -237,6 +237,9 @@ func ofRepartition(c *cobra.Command, flag string) string {
 	if f := job.Flags().Lookup(flag); f == nil || slices.Contains(f.Annotations[sectionKey], sectionProcess) {
 		return ""
 	}
+	if flag == "launch" {
+		return "leave it out, since this command runs in one process"
+	}
 	switch c.Name() {
 	case "verify", "compact":
 		return "write the data with `sluice repartition`, which has it, and use the result"

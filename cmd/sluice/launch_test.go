@@ -90,6 +90,8 @@ func TestLaunchRefusals(t *testing.T) {
 		{[]string{"--launch", never, "--dry-run"}, exitDone, ""},
 		{[]string{"--launch", "echo no such queue >&2; exit 3;"}, exitFailed, "(exit status 3)\nsluice: no such queue"},
 		{[]string{"--launch", "head -n 1 | fold -w 30; false"}, exitFailed, "head has ended"},
+		{[]string{"--launch", "sh -c"}, exitUsage, "remove -c"},
+		{[]string{"--launch", "echo"}, exitFailed, "echo has ended"},
 		{[]string{"--launch", "env </dev/null"}, exitUsage, host + ": the executor got no keys"},
 		{[]string{"--launch", "env", "--launch", `echo '{"Version":"0.1.0"}' | env`}, exitUsage,
 			host + ": the executor has sluice "},

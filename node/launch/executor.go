@@ -2,6 +2,7 @@ package launch
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -104,6 +105,7 @@ func serve(ctx context.Context, p Process, me hello, logs io.Writer, stopAfter f
 
 func readInvitation(stdin io.Reader) (in invitation, err error) {
 	line, err := bufio.NewReader(stdin).ReadBytes('\n')
+	line = line[max(bytes.IndexByte(line, '{'), 0):] // after toShell
 	var of struct{ Version string }
 	if err != nil || json.Unmarshal(line, &of) != nil { // its error could quote the key
 		return in, errors.New("the executor got no keys: use a launcher that passes its standard input on, such as srun, " +

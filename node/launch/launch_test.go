@@ -168,7 +168,7 @@ func TestTheClusterEndsWithItsLastLauncher(t *testing.T) {
 	r.printed(zero, 0, "srun: job 7 queued")
 	r.reach(zero, "a", 1, gone)
 	day := zero.Add(24 * time.Hour)
-	if why, waits := r.exhausted(day), r.waitsFor(day); why != "" || waits != "srun: job 7 queued" {
+	if why, waits := r.exhausted(day), r.waitsFor(day); why != "" || !strings.HasSuffix(waits, ": srun: job 7 queued") {
 		t.Fatalf("the cluster has ended with %q, and waits for %q; want it to wait for the queue", why, waits)
 	}
 	r.sources[0].status = "exit status 1"

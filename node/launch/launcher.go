@@ -38,7 +38,7 @@ exec "$@" 3<&-`, leaveTime.Seconds())
 func executorCommand(program string) []string {
 	script := fmt.Sprintf(`p=%s; test -x "$p" || p=sluice; "$p" help %s >/dev/null 2>&1 || `+
 		`{ echo %s %s - "$(uname -n)" lacks sluice %s: install it as %[1]s or in the PATH; exit 1; }; exec "$p" %[2]s`,
-		quote.Stored(program), Verb, mark, eventRefuses, version.Version)
+		quote.Stored(program), Verb, quotedMark, eventRefuses, version.Version)
 	return []string{"sh", "-c", "s=" + quote.Stored(";"+script) + ` eval 'eval ":$s"'`}
 }
 
@@ -91,7 +91,9 @@ func startLauncher(command, program string, in invitation) (_ *launcher, err err
 		return nil, fmt.Errorf("--launch: %w", err)
 	}
 	l.input = input
-	_ = json.NewEncoder(input).Encode(in) // it fits into the pipe; a launcher that has ended says why
+	// The line fits into the pipe, and a launcher that has ended says why.
+	_, _ = io.WriteString(input, toShell)
+	_ = json.NewEncoder(input).Encode(in)
 	return l, nil
 }
 

@@ -27,7 +27,12 @@ import (
 // Verb is the hidden command that calls Serve.
 const Verb = "launched-executor"
 
-// invitation is the line of JSON that a launcher gets on its standard input.
+// toShell precedes the invitation. A launcher such as `bash -c` keeps only the first word of the executor's command, sh,
+// which would run its input, and then wait for more.
+const toShell = "echo " + quotedMark + " '" + eventRefuses + ` - the launcher drops the arguments of the executor: remove -c, ` +
+	`or use a script that ends with exec "$@"'; exit 1 #`
+
+// invitation is the JSON in the line that a launcher gets on its standard input.
 type invitation struct {
 	// Version is compared before anything else is used. Its name must not change.
 	Version  string
@@ -73,6 +78,8 @@ const (
 	eventStarts  = "starts"
 	eventRefuses = "refuses"
 	eventLogs    = "logs"
+	// quotedMark is for scripts, which launchers repeat in their errors. Only a shell makes an event of it.
+	quotedMark = mark + `""`
 )
 
 // dialTimeout limits an executor's search for the command.

@@ -165,10 +165,11 @@ func (r *roster) exhausted(now time.Time) string {
 func (r *roster) waitsFor(now time.Time) string {
 	if queued := r.queued(); len(queued) > 0 {
 		return describe(queued, func(s source) string {
-			if len(s.lines) == 0 {
-				return s.name + " has not started one yet"
+			text := s.name + " has not started one yet"
+			if len(s.lines) > 0 { // the state of a queue, or only the greeting of a login
+				text += "; its last line is: " + s.lines[len(s.lines)-1]
 			}
-			return s.lines[len(s.lines)-1]
+			return text
 		}, "; ")
 	}
 	if r.expects(now) && now.Sub(r.changed) >= time.Second {

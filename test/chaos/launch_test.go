@@ -200,7 +200,7 @@ func TestLaunchWaitsInTheQueueOfSlurm(t *testing.T) {
 		p := s.sluice("repartition", short, "--partition-by", "type", "--out", s.path("out"), "--log-level", "info",
 			"--launch", s.slurm("srun -N 3 -n 6 --mem 1024 --no-kill"))
 		waitFor(t, "the reason", stateDeadline, func() (bool, string) {
-			return regexp.MustCompile("waiting: srun: job .* queued").MatchString(p.log.String()), p.log.String()
+			return regexp.MustCompile("waiting: .* srun: job .* queued").MatchString(p.log.String()), p.log.String()
 		})
 		return p
 	}
