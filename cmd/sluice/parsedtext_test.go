@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+	"github.com/apache/arrow-go/v18/parquet/pqarrow"
+
 	"github.com/sluice-engine/sluice/internal/testpart"
 )
 
@@ -86,4 +90,26 @@ func TestBlankTextInARequiredColumnBecomesNull(t *testing.T) {
 	s.wantIn(s.try(job), `has the value "x" in row 3`, true)
 	s.must(job + " --csv-null x")
 	s.wantData("numbers", "n INTEGER", "7", "NULL", "NULL")
+}
+
+func TestNumbersThatADriverCallsOpaqueLoadEveryDay(t *testing.T) {
+	testpart.Only(t, "gate")
+	s := newResultScene(t)
+	label := arrow.MetadataFrom(map[string]string{ipc.ExtensionTypeKeyName: "arrow.opaque",
+		ipc.ExtensionMetadataKeyName: `{"type_name":"numeric","vendor_name":"PostgreSQL"}`})
+	s.write("t.parquet", string(s.parquetOfJSON([]arrow.Field{{Name: "id", Type: arrow.PrimitiveTypes.Int64},
+		{Name: "x", Type: arrow.BinaryTypes.String, Nullable: true, Metadata: label}}, `[{"id": 1, "x": "1.25"}]`, "adbc",
+		pqarrow.WithStoreSchema())))
+	s.must("convert t.parquet t.arrow")
+	const asNumber = " --type 'x=decimal(12,2)'"
+	for _, input := range []string{"t.parquet", "t.arrow"} {
+		for _, format := range []string{"parquet", "delta"} {
+			job := fmt.Sprintf("repartition %s --format %s --out %[2]s-%[1]s-out --mode ", input, format)
+			for _, mode := range []string{"append", "upsert --unique-by id", "append"} {
+				s.must(job + mode + asNumber)
+			}
+			s.wantIn(s.try(job+"append"), asNumber, true)
+		}
+		s.wantData("parquet-"+input+"-out", "id BIGINT, x DECIMAL(12,2)", "1|1.25", "1|1.25")
+	}
 }

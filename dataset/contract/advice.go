@@ -70,6 +70,10 @@ func (s Stored) Advice(column string, batch *schema.Schema, o Options) model.Phr
 		return model.Phrase{Text: fixed}
 	}
 	old, own := s.Columns.Root().Field(i), batch.Root().Field(k)
+	convert := "convert the column in the input"
+	if parse := unify.ParseAdvice(own, old); parse != "" && !o.OfQuery {
+		convert, fixed = parse, parse+", or "+o.LeaveOut("it")
+	}
 	option, common := TextOption(old, own)
 	textHelps := s.Retypes != "" && option != "" && old.Type() != schema.Group
 	switch {
@@ -89,9 +93,9 @@ func (s Stored) Advice(column string, batch *schema.Schema, o Options) model.Phr
 	case common && !o.Widen:
 		return model.Phrase{Text: "convert the column in the input, use --widen, " + other}
 	case option != "":
-		return model.Phrase{Text: "convert the column in the input, make it text with " + o.WithWiden(option) + ", " + other}
+		return model.Phrase{Text: convert + ", make it text with " + o.WithWiden(option) + ", " + other}
 	}
-	return model.Phrase{Text: "convert the column in the input, " + other}
+	return model.Phrase{Text: convert + ", " + other}
 }
 
 // LeaveOut returns the advice to leave out a column of the output, such as "it".

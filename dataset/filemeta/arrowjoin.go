@@ -99,6 +99,10 @@ func equalFields(a, b arrow.Field) bool {
 // labelled are extension types without information that is not in the Parquet type or in the geo key.
 var labelled = []string{"", "arrow.json", "arrow.uuid", "arrow.parquet.variant"}
 
+// opaque is the extension type of values that a driver has passed on as they came, as ADBC does with PostgreSQL's numeric.
+// It only names their origin.
+const opaque = "arrow.opaque"
+
 func isLabelled(l label) bool { return slices.Contains(labelled, l.name) }
 
 // sameLabel refuses files that store different extension types in one column, because equal values can have different
@@ -128,7 +132,8 @@ func interchangeable(a, b label) bool {
 	geo := strings.HasPrefix(a.name, "geoarrow.") || strings.HasPrefix(b.name, "geoarrow.")
 	geoAndPlain := geo && (a.name == "" || b.name == "")
 	bothLabelled := isLabelled(a) && isLabelled(b)
-	return sameLabels(a, b) || geoAndPlain || bothLabelled
+	opaqueAndPlain := (a.name == opaque && isLabelled(b)) || (b.name == opaque && isLabelled(a))
+	return sameLabels(a, b) || geoAndPlain || bothLabelled || opaqueAndPlain
 }
 
 func (l label) describe(n schema.Node) string {

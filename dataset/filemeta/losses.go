@@ -61,7 +61,7 @@ func LossesOf(columns []arrow.Field) (all []Loss) {
 
 func appendLosses(all []Loss, f arrow.Field, path []string) []Loss {
 	// Parquet has types for JSON and UUID, so they do not depend on the metadata.
-	if name := labelOf(f).name; name != "" && name != "arrow.json" && name != "arrow.uuid" {
+	if name := labelOf(f).name; name != "" && name != "arrow.json" && name != "arrow.uuid" && name != opaque {
 		return append(all, Loss{path, "the extension type " + name + " becomes the type in which its values are stored"})
 	}
 	switch t := f.Type.(type) {

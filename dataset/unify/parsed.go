@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/declared"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/internal/quote"
 )
 
 // parser appends the value that a text stands for, as a leaf stores it. After an error it has appended another value of
@@ -91,4 +92,21 @@ func numberParser(t leafType) parser {
 		}
 		return t.appendNumber(dst, small), err
 	}
+}
+
+// ParseAdvice returns the advice to give a leaf of text the type of a stored one; "" if the option type cannot do that.
+func ParseAdvice(own, stored schema.Node) string {
+	if !declared.IsText(own) || !declared.IsParsed(stored) {
+		return ""
+	}
+	return "read the text with --type " + quote.Word(declared.OptionFor(own, declared.TypeName(stored)))
+}
+
+// wouldParse reports whether ParseAdvice helps with a value.
+func wouldParse(from, to *schema.Column, value []byte) bool {
+	if ParseAdvice(from.SchemaNode(), to.SchemaNode()) == "" {
+		return false
+	}
+	_, err := newParser(typeOfColumn(to), new(textvalue.Formats))(nil, value)
+	return err == nil
 }

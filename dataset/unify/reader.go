@@ -298,6 +298,8 @@ func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) er
 		advice.Text = declared.StoredUnitAdvice(from.SchemaNode(), to.SchemaNode(), string(printer(from)(nil, value)))
 	case len(to.ColumnPath()) > 1 && pq.IsVariant(to.SchemaNode().Parent()) && declared.IsText(from.SchemaNode()):
 		advice.Text = JSONAdvice(from.SchemaNode())
+	case wouldParse(from, to, value):
+		advice = model.Phrase{Text: ParseAdvice(from.SchemaNode(), to.SchemaNode())}
 	case r.dataset.Table != nil:
 		advice = r.dataset.tableAdvice(from, to)
 	case slices.Contains(r.dataset.PartitionBy, to.Path()):

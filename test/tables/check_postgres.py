@@ -89,5 +89,9 @@ def main() -> None:
         check_dataset(rows)
         execute("delete from orders where id = 0")
 
+    done = load(command.replace("overwrite", "append"))
+    assert done.returncode == 0, done.stderr
+    assert pq.read_table(WORK / "orders")["amount"].drop_null().to_pylist() == [COLUMNS["amount"][3]] * 2
+
 
 main()
