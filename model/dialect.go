@@ -25,7 +25,7 @@ type Dialect struct {
 	NullWords bool `json:"null_words,omitempty"`
 	// AnyCase states that the names in JSON objects match the columns and fields in upper or lower case.
 	AnyCase bool `json:"any_case,omitempty"`
-	// IgnoreExtra states that JSON objects can have further fields, which are no part of their table.
+	// IgnoreExtra states that records can have further fields, which are no part of their table; see csv.Options.AsHive.
 	IgnoreExtra bool `json:"ignore_extra,omitempty"`
 	// Trim is which spaces around a field are no part of it: "leading" or "both".
 	Trim string `json:"trim,omitempty"`

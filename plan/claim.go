@@ -225,6 +225,9 @@ func (p *Plan) allowEmptyText(old []layout.OldFile) {
 func (r *Request) list(ctx context.Context, fsys vfs.FS, p *Plan) (listed publish.Prepared, err error) {
 	o := publish.Order{Out: p.Job.Out, Mode: tableformat.OutputOf(p.Job.Spec()).Mode,
 		FileName: p.Job.FileName, Replaces: replace.RemovesData(p.Findings)}
+	if t := p.Job.Glue; t != nil && t.Missing && o.Mode == model.ModeError {
+		o.Mode = model.ModeAppend // no mode helps if the location has files, so register refuses them
+	}
 	switch {
 	case r.Claimer != nil:
 		return r.Claimer.Claim(ctx, p, o)

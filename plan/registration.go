@@ -53,8 +53,8 @@ func (p *Plan) register(ctx context.Context, listed *publish.Prepared) (r *regis
 		}
 	}
 	if i := slices.IndexFunc(listed.Old, publish.IsData); t.Missing && i >= 0 {
-		return nil, model.Failf(model.ReasonConflict, "a new table needs an empty location, and %s has %s: choose another "+
-			"--out, or create table %s for these files with Athena or Spark", t.Location, listed.Old[i].Path, t)
+		return nil, model.Failf(model.ReasonConflict, "a new table needs an empty location, and %s has %s: remove its files, "+
+			"choose another --out, or create table %s for these files with Athena or Spark", t.Location, listed.Old[i].Path, t)
 	}
 	// A load looks up only the partitions of its rows, so that it costs the same in a large table.
 	isLoad := p.Job.AddsFiles() && p.Job.ReplaceWhere == "" && !p.Job.ChangesRows() && !p.Job.QueriesOutput() &&

@@ -43,6 +43,15 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 				"3|2026-03-02 10:00:00|2026-03-02")
 			s.wantNumFiles("lake/t", 2)
 		},
+		"feed into a table with rows": func(s *glueScene) {
+			s.people()
+			s.write("landing/1.csv", "id,name,day\n4,Di,a\n")
+			job := "repartition landing --new --settle 0s" + toTable
+			s.wantUnchanged(job, "--moved-from none")
+			s.must(job + " --moved-from none")
+			s.must(job)
+			s.wantTable("id", "1|a", "2|a", "3|b", "4|a")
+		},
 		"overwrite": func(s *glueScene) {
 			s.people()
 			s.wantUnchanged(s.load("id,name,day\n4,Di,b\n5,Ed,c\n"), "not empty")
@@ -166,10 +175,13 @@ func TestGlueHasTheStoredTypes(t *testing.T) {
 			s.must(s.load("id,ts,k\n1,2026-03-02 10:00:00,b\n") + " --mode append")
 			s.must(s.load("id,ts,k\n2,2026-03-02T11:00:00+01:00,b\n") + " --mode append")
 			s.must("repartition in.parquet --mode append" + toTable)
+			s.must(s.load("id,ts,k\n5,2026-03-02,c\n") + " --mode append")
+			s.wantRows("SELECT DISTINCT typeof(ts) FROM 'lake/t/k=[bc]/*.parquet'", "TIMESTAMP")
 			s.must(`query "select 4 as id, ts, k from i" --input i=in.parquet --mode append` + toTable)
 			s.must(s.load("id,ts,k\n1,2026-03-05 10:00:00,b\n3,2026-03-01 10:00:00,b\n") +
 				" --mode upsert --unique-by id --newest-by ts")
-			s.wantRead("id, epoch(ts)::bigint / 3600 - 492322", "0,0.0", "1,96.0", "2,24.0", "3,48.0", "4,48.0")
+			s.wantRead("id, epoch(ts)::bigint / 3600 - 492322", "0,0.0", "1,96.0", "2,24.0", "3,48.0", "4,48.0",
+				"5,14.0")
 		},
 		"limits of texts": func(s *glueScene) {
 			s.create("s struct<a:int,b:varchar(2)>, city varchar(6)", "k varchar(1)")
@@ -178,6 +190,23 @@ func TestGlueHasTheStoredTypes(t *testing.T) {
 			s.wantUnchanged(s.load("city,k\nBern,ab\n")+" --mode append", "varchar(1)")
 			s.wantUnchanged(`query "select {a: 1, b: 'abc'} as s, 'a' as k from i" --input i=in.csv --mode append`+toTable,
 				"varchar(2)")
+		},
+		"a type that has changed": func(s *glueScene) {
+			s.people()
+			columnsOf := func(o gluetest.Object) any { return o["StorageDescriptor"].(gluetest.Object)["Columns"] }
+			s.glue.EditTable("db.t", func(table gluetest.Object) {
+				columnsOf(table).([]any)[0].(gluetest.Object)["Type"] = "double"
+			})
+			s.must(s.load("id,name,day\n4.5,Di,c\n") + " --mode append")
+			const convert = "repartition table:db.t" + toTable + " --mode overwrite"
+			for _, mode := range []string{"append", "upsert --unique-by name"} {
+				s.wantUnchanged(s.load("id,name,day\n5.5,Cy,b\n")+" --mode "+mode, "day=b", "`sluice "+convert+"`")
+			}
+			s.must("repartition in.csv --mode overwrite_partitions" + toTable)
+			s.wantShown(fmt.Sprint(columnsOf(s.glue.Partition("db.t", "b"))), fmt.Sprint(columnsOf(s.glue.Table("db.t"))))
+			s.must(convert)
+			s.must(s.load("id,name,day\n6.5,Ed,a\n") + " --mode append")
+			s.wantTable("id::VARCHAR", "1.0|a", "2.0|a", "6.5|a", "5.5|b", "4.5|c")
 		},
 		"a new column": func(s *glueScene) {
 			s.people()
@@ -213,8 +242,10 @@ func TestGlueHasTheStoredTypes(t *testing.T) {
 				"[id bigint ts timestamp tags array<string> at struct<x:double>] [ts_day date]")
 			s.wantTable("Id", "1|2026-03-01", "1|2026-03-01", "1|2026-03-01")
 			s.wantUnchanged(job+" --out s3://lake/other", "remove --out")
-			s.wantUnchanged("repartition in.json --format parquet --mode overwrite --out s3://lake/t --out-table db.u "+
-				"--catalog glue", "empty location")
+			for _, mode := range []string{"error", "overwrite"} {
+				s.wantUnchanged("repartition in.json --format parquet --out s3://lake/t --out-table db.u --catalog glue "+
+					"--mode "+mode, "empty location")
+			}
 		},
 	})
 }
@@ -294,10 +325,43 @@ func TestOnlyRegisteredPartitionsCount(t *testing.T) {
 			s.wantRows("FROM 'copy.parquet'", "01234|1|007", "5|NULL|007", "|NULL|007", "NULL|2|007")
 			s.wantUnchanged(s.load("zip,n,k\n1,1,a\n")+" --mode append", "Parquet")
 		},
+		"CSV whose columns have changed": func(s *glueScene) {
+			s.create("name string, n int, added string", "", func(t *gluetest.Table) { t.Format = "csv" })
+			s.write("lake/t/old", "name,1\nAnn\n")
+			s.write("lake/t/new", "Bo,2,x,further\n,,\n")
+			s.wantRead("name, n, length(added)", "name,1,", "Ann,,", "Bo,2,1", `"",,0`)
+			s.write("lake/t/new", "\"Bo, Jr.\",2,x\n")
+			s.wantUnchanged("convert table:db.t copy.parquet --catalog glue", "4 fields instead of 3")
+		},
+		"CSV with quotes": func(s *glueScene) {
+			s.create("a string, b string, n int", "", func(t *gluetest.Table) {
+				t.Parameters = map[string]string{"skip.header.line.count": "1"}
+			})
+			s.glue.EditTable("db.t", func(table gluetest.Object) {
+				d := table["StorageDescriptor"].(gluetest.Object)
+				d["InputFormat"] = "org.apache.hadoop.mapred.TextInputFormat"
+				d["SerdeInfo"] = gluetest.Object{"SerializationLibrary": "org.apache.hadoop.hive.serde2.OpenCSVSerde"}
+			})
+			s.write("lake/t/1", "b,a\n\"x, y\",\n")
+			s.write("lake/t/2", "a,b,n\n"+strings.Repeat(",z,\n", 5000)+"w,,1,2\n")
+			s.wantRead("sum(length(a)), count(a), count(b), count(n)", "5,5002,5002,1")
+			s.must("convert table:db.t copy.csv --catalog glue")
+			s.wantRows("SELECT count(*), sum(n) FROM 'copy.csv'", "5002|1")
+		},
+		"names in any case": func(s *glueScene) {
+			s.create("userid bigint, seen date", "year int")
+			s.partition("t/year=2026", "SELECT unnest([1, 2, 3])::BIGINT AS UserID, DATE '2026-03-01' AS Seen", "2026")
+			s.must("delete --where 'userid = 1'" + inTable)
+			s.must(s.load("USERID,SEEN\n2,2027-03-01\n") + " --mode upsert --unique-by userid --newest-by SEEN " +
+				"--sort-within seen --partition-by 'year(seen) as year'")
+			s.must("compact --unique-by userid" + inTable)
+			s.wantTable("UserID", "2|2027", "3|2026")
+		},
 		"JSON": func(s *glueScene) {
-			s.create("userid int, tags array<string>", "", func(t *gluetest.Table) { t.Format = "json" })
-			s.write("lake/t/x=1/a", `{"userId":1,"tags":["a"],"other":2}`+"\n")
-			s.wantRead("*", `1,"[""a""]"`)
+			s.create("userid int, tags array<string>, ts timestamp", "", func(t *gluetest.Table) { t.Format = "json" })
+			s.write("lake/t/x=1/a", `{"userId":1,"tags":["a"],"other":2,"ts":"2026-03-01T11:00:00+01:00"}`+"\n"+
+				`{"ts":"2026-03-01 10:00:00"}`+"\n")
+			s.wantRead("*", `1,"[""a""]",2026-03-01T10:00:00`, ",,2026-03-01T10:00:00")
 		},
 		"projection": func(s *glueScene) {
 			s.create("id int", "day string, hour int", func(t *gluetest.Table) {

@@ -117,11 +117,7 @@ func (t *Table) Register(ctx context.Context, dirs []string) error {
 	err := inBatches(ctx, action, dirs, maxCreated, func(batch []string) ([]string, error) {
 		answer, err := t.catalog.client.BatchCreatePartition(ctx, &api.BatchCreatePartitionInput{
 			CatalogId: orNil(t.Account), DatabaseName: &t.Database, TableName: &t.Table,
-			PartitionInputList: lists.Of(batch, func(dir string) types.PartitionInput {
-				d := *t.stored.StorageDescriptor // Hive needs all of it
-				d.Location = new(t.Location + "/" + dir)
-				return types.PartitionInput{Values: t.valuesOf(dir), StorageDescriptor: &d}
-			})})
+			PartitionInputList: lists.Of(batch, t.partitionAt)})
 		if err != nil {
 			return nil, failure(action, err)
 		}
@@ -143,13 +139,49 @@ func (t *Table) Register(ctx context.Context, dirs []string) error {
 	return err
 }
 
-// Drop removes the partitions whose locations are some directories. It may be repeated.
-func (t *Table) Drop(ctx context.Context, dirs []string) error {
-	found, err := t.Lookup(ctx, dirs)
+func (t *Table) partitionAt(dir string) types.PartitionInput {
+	d := *t.stored.StorageDescriptor // Hive needs all of it
+	d.Location = new(t.Location + "/" + dir)
+	return types.PartitionInput{Values: t.valuesOf(dir), StorageDescriptor: &d}
+}
+
+// Retype gives the partitions in some directories the columns of the table. It may be repeated.
+func (t *Table) Retype(ctx context.Context, dirs []string) error {
+	dirs, err := t.registeredAmong(ctx, dirs)
 	if err != nil {
 		return err
 	}
-	dirs = lists.Filter(dirs, func(dir string) bool { return found[dir] != nil && !found[dir].Elsewhere })
+	action := "update partitions of " + t.String()
+	return inBatches(ctx, action, dirs, maxCreated, func(batch []string) ([]string, error) {
+		answer, err := t.catalog.client.BatchUpdatePartition(ctx, &api.BatchUpdatePartitionInput{
+			CatalogId: orNil(t.Account), DatabaseName: &t.Database, TableName: &t.Table,
+			Entries: lists.Of(batch, func(dir string) types.BatchUpdatePartitionRequestEntry {
+				return types.BatchUpdatePartitionRequestEntry{PartitionValueList: t.valuesOf(dir),
+					PartitionInput: new(t.partitionAt(dir))}
+			})})
+		if err != nil {
+			return nil, failure(action, err)
+		}
+		errs := lists.Of(answer.Errors, func(e types.BatchUpdatePartitionFailureEntry) types.PartitionError {
+			return types.PartitionError{PartitionValues: e.PartitionValueList, ErrorDetail: e.ErrorDetail}
+		})
+		again, _, err := t.sortErrors(action, batch, errs, notFound)
+		return again, err
+	})
+}
+
+// registeredAmong returns those of some directories that are the locations of their partitions.
+func (t *Table) registeredAmong(ctx context.Context, dirs []string) ([]string, error) {
+	found, err := t.Lookup(ctx, dirs)
+	return lists.Filter(dirs, func(dir string) bool { return found[dir] != nil && !found[dir].Elsewhere }), err
+}
+
+// Drop removes the partitions whose locations are some directories. It may be repeated.
+func (t *Table) Drop(ctx context.Context, dirs []string) error {
+	dirs, err := t.registeredAmong(ctx, dirs)
+	if err != nil {
+		return err
+	}
 	action := "drop partitions of " + t.String()
 	return inBatches(ctx, action, dirs, maxDropped, func(batch []string) ([]string, error) {
 		answer, err := t.catalog.client.BatchDeletePartition(ctx, &api.BatchDeletePartitionInput{

@@ -12,15 +12,23 @@ import (
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
+
+// timestampType matches that word in a type, unless it is the name of a field.
+var timestampType = lazy.Regexp(`(?i)\btimestamp\s*([,>]|$)`)
 
 // parseColumns completes Statement.
 func (t *Table) parseColumns() error {
 	s := t.Statement
 	seen := map[string]bool{}
 	for _, c := range append(t.Columns(), t.Keys()...) {
-		dt, err := sqltype.Parse(c.Type)
+		typ := c.Type
+		if t.Files != model.FormatParquet { // its files state no zone
+			typ = timestampType().ReplaceAllString(typ, "timestamp_ntz$1")
+		}
+		dt, err := sqltype.Parse(typ)
 		if err != nil {
 			return t.refuse(fmt.Sprintf("has the column %q of the unknown type %.100s", c.Name, c.Type))
 		}

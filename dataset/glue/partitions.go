@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // The most partitions in one call.
@@ -38,6 +39,9 @@ type Partition struct {
 	Elsewhere bool
 	// OtherFormat states that Glue describes its files in another way than those of the table.
 	OtherFormat bool
+	// OtherType names a column that has kept its earlier type there, as after ALTER TABLE. Readers expect that type in
+	// the files. Only Lookup sets it.
+	OtherType string
 }
 
 // HasList reports whether Glue lists the partitions of the table. Otherwise they are its directories.
@@ -231,13 +235,23 @@ func (t *Table) Lookup(ctx context.Context, dirs []string) (map[string]*Partitio
 			}
 			for _, dir := range dirsOf[keyOf(p.Values)] {
 				own := *p
-				own.Elsewhere = p.Location != t.Location+"/"+dir
+				own.Elsewhere, own.OtherType = p.Location != t.Location+"/"+dir, t.otherType(&answer.Partitions[i])
 				found[dir] = &own
 			}
 		}
 		return answer.UnprocessedKeys, nil
 	})
 	return found, err
+}
+
+// otherType returns Partition.OtherType for a partition that has a location.
+func (t *Table) otherType(p *types.Partition) string {
+	for _, c := range columnsOf(p.StorageDescriptor.Columns) {
+		if _, agree := t.lacks([]layout.GlueColumn{c}); !agree {
+			return c.Name
+		}
+	}
+	return ""
 }
 
 // keyOf returns a text that differs for different values. No directory has a NUL in its value.

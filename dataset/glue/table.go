@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"strings"
@@ -238,7 +239,8 @@ func (t *Table) examineFiles(provider string) (err error) {
 		return err
 	}
 	if t.isProjected() && !t.projectsDirectories() {
-		return t.refuse("projects its partitions to other directories than COLUMN=VALUE")
+		return fmt.Errorf("%w: give its location instead",
+			t.refuse("projects its partitions to other directories than COLUMN=VALUE"))
 	}
 	return nil
 }
@@ -252,7 +254,8 @@ func (t *Table) CheckOutput() error {
 	d := t.stored.StorageDescriptor
 	switch {
 	case t.Files != model.FormatParquet:
-		return t.refuse("has " + string(t.Files) + " files, and an output needs Parquet")
+		return fmt.Errorf("%w as an output: copy its rows to a new table with --format parquet",
+			t.refuse("has "+string(t.Files)+" files instead of Parquet"))
 	case len(d.BucketColumns) > 0 || t.parameter("spark.sql.sources.schema.numbuckets") != "":
 		return t.refuse("is bucketed, which an output may not be")
 	}

@@ -88,6 +88,9 @@ func (s *sample) words() (w []string) {
 	if d.Encoding != "" && s.options.Encoding == "" {
 		say("encoding %s", strings.ToUpper(d.Encoding))
 	}
+	if s.options.AsHive { // the catalog has stated the rest
+		return w
+	}
 	if s.layout.drawn {
 		say("read as a Markdown or psql table, without its lines of dashes (--csv-comment)")
 		return append(w, s.columnWords()...)

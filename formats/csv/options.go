@@ -77,6 +77,9 @@ type Options struct {
 	// Complete states that the options are the whole layout, so that Infer detects no quotes, escapes, comments or
 	// titles.
 	Complete bool `json:"-"`
+	// AsHive reads records like the engines of a catalog, whose columns change while its files do not: further fields
+	// are ignored, and missing ones are null. Only Null makes a text null. It includes textvalue.Formats.AnyZone.
+	AsHive bool `json:"-"`
 	// SkipEmptyLines states that an empty line is no record, even if the file has one column. For Open.
 	SkipEmptyLines bool `json:"-"`
 	// LineEnd is "\r" for files whose lines end with a carriage return alone, or twoReturns. For reading.
@@ -180,7 +183,7 @@ func (o Options) check() (*settings, error) {
 	if s.delimiter == s.quote || s.delimiter == s.escape {
 		return nil, fmt.Errorf("the delimiter %q is the quote or the escape too", s.delimiter)
 	}
-	if o.Null == nil {
+	if o.Null == nil && !o.AsHive {
 		s.Null = []string{""}
 	}
 	for _, n := range s.Null {
@@ -190,6 +193,7 @@ func (o Options) check() (*settings, error) {
 		}
 		s.nulls = append(s.nulls, []byte(n))
 	}
+	s.formats.AnyZone = o.AsHive
 	return s, errors.Join(s.formats.SetPatterns(s.DateFormat, s.TimestampFormat), s.reading())
 }
 
@@ -283,7 +287,7 @@ func (o Options) With(d *model.Dialect) Options {
 		o.Null = d.Null
 	}
 	o.Columns, o.Fields = d.Columns, d.Fields
-	o.NullWords = d.NullWords
+	o.NullWords, o.AsHive = d.NullWords, o.AsHive || d.IgnoreExtra
 	o.Escapes = o.Escapes || (d.Escapes && o.Escape == d.Escape)
 	return o
 }

@@ -318,7 +318,7 @@ func (r *Reader) row(n int) error {
 	if r.unclosed {
 		problem = problemOpen
 	}
-	if problem == "" && len(r.fields) != len(r.places) && !r.padded() {
+	if problem == "" && len(r.fields) != len(r.places) && !r.padded() && !r.fitsInHive() {
 		problem = fmt.Sprintf("has %s instead of %d", model.NumberOf(int64(len(r.fields)), "field"), len(r.places))
 		if r.set.comment == 0 && len(r.rec) > 0 && r.rec[0] == '#' {
 			problem += " (--csv-comment '#' leaves out comments)"
@@ -425,6 +425,20 @@ func (r *Reader) padded() bool {
 		return false
 	}
 	r.fields = r.fields[:len(r.places)]
+	return true
+}
+
+// fitsInHive reports whether a record may have another number of fields. Further ones in a table without quotes can be
+// the parts of a quoted text, and the values after that would be in the wrong columns.
+func (r *Reader) fitsInHive() bool {
+	opensQuote := func(f field) bool {
+		return len(f.text) > 0 && f.text[0] == '"' && bytes.Count(f.text, f.text[:1])%2 == 1
+	}
+	fields := r.fields[:min(len(r.fields), len(r.places))]
+	if !r.set.AsHive || (len(r.fields) > len(fields) && r.set.quote == 0 && slices.ContainsFunc(fields, opensQuote)) {
+		return false
+	}
+	r.fields = fields
 	return true
 }
 

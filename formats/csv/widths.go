@@ -61,6 +61,9 @@ func newWidths(o Options, feed *textinfer.Feed, widest int) *widths {
 
 // add adds a file whose values are resolved, and completes its dialect.
 func (w *widths) add(file string, s *sample) {
+	if w.options.AsHive { // each record has its own width
+		return
+	}
 	fields := min(s.width(), w.full)
 	// A schema states what a record is, so a shorter one is a bad record unless the job may complete it.
 	if w.feed.SchemaColumns > 0 && fields < w.full && (!w.options.MissingNull || w.feed.Deletes || fields < 2) {

@@ -45,6 +45,8 @@ type Options struct {
 	// IgnoreExtra ignores fields of objects that the schema lacks. Otherwise such a record is bad,
 	// because the values would be lost.
 	IgnoreExtra bool `json:"-"`
+	// AnyZone is that of textvalue.Formats.
+	AnyZone bool `json:"-"`
 	// ToJSON states that the rows are written as JSON. Columns of the type json then accept NaN and the infinities, as
 	// columns of numbers do.
 	ToJSON bool `json:"-"`
@@ -80,7 +82,7 @@ func (o Options) With(d *model.Dialect) Options {
 	}
 	o.Encoding = cmp.Or(d.Encoding, o.Encoding)
 	o.Arrangement, o.Rows = d.JSON, d.Rows
-	o.AnyCase, o.IgnoreExtra = d.AnyCase, o.IgnoreExtra || d.IgnoreExtra
+	o.AnyCase, o.IgnoreExtra, o.AnyZone = d.AnyCase, o.IgnoreExtra || d.IgnoreExtra, d.IgnoreExtra
 	o.DateFormat = cmp.Or(o.DateFormat, d.DateFormat)
 	o.TimestampFormat = cmp.Or(o.TimestampFormat, d.TimestampFormat)
 	return o
@@ -98,5 +100,6 @@ func (o Options) check() (*settings, error) {
 	if s.charset, err = charset.New(o.Encoding); err != nil {
 		return nil, err
 	}
+	s.formats.AnyZone = o.AnyZone
 	return s, s.formats.SetPatterns(o.DateFormat, o.TimestampFormat)
 }

@@ -97,6 +97,7 @@ func (s *Schema) Reading(input model.Format) (Reading, error) {
 	case model.FormatCSV:
 		c.out.Complete = stated != ""
 		err = c.ofCSV()
+		c.out.Dialect.IgnoreExtra = s.InCatalog && c.out.Dialect.Pattern == ""
 	case model.FormatNDJSON:
 		c.out.Dialect.IgnoreExtra = s.InCatalog
 		err = c.ofJSON()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/coltype"
 )
@@ -108,6 +109,23 @@ func (j Job) AsTyped(isColumn func(name string) bool) Job {
 		if i := slices.Index(list.terms(), r.plain); i >= 0 {
 			list.set(i, r.typed)
 		}
+	}
+	return j
+}
+
+// WithNames returns the job with another spelling of the columns by which it arranges and compares rows.
+func (j Job) WithNames(spelled func(name string) string) Job {
+	for _, list := range j.nameLists() {
+		if list == &j.Select || len(*list) == 0 {
+			continue
+		}
+		*list = lists.Of(*list, func(term string) string {
+			if part, ok := model.ParseTimePart(term); ok && list == &j.PartitionBy && spelled(part.Column) != part.Column {
+				part.Name, part.Column = part.Directory(), spelled(part.Column)
+				return part.String()
+			}
+			return spelled(term)
+		})
 	}
 	return j
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -199,6 +200,9 @@ func (p *planner) inPlace(ctx context.Context) (err error) {
 	d := p.datasetOf(p.survey.Dataset)
 	var found stored
 	result := &losers.Result{}
+	if p.job.Glue != nil && d.columns() != nil {
+		p.job = new(spelledAsStored(*p.job, d.columns()))
+	}
 	switch {
 	case d.columns() == nil: // it has no rows
 	case p.job.Matching != "":
@@ -221,6 +225,18 @@ func (p *planner) inPlace(ctx context.Context) (err error) {
 		}
 	}
 	return p.concludeInPlace(ctx, &found)
+}
+
+// spelledAsStored returns a job on a table in Glue, whose columns have the case that they have in its files.
+func spelledAsStored(job compiled.Job, d *existing.DataSet) compiled.Job {
+	if where, err := filter.Parse(job.Where); err == nil {
+		names := map[string]string{}
+		for _, name := range where.Columns() {
+			names[name] = d.Spelled(name)
+		}
+		job.Where = filter.Rename(job.Where, names)
+	}
+	return job.WithNames(d.Spelled)
 }
 
 // findMatches finds the rows for which the condition of a delete is true.

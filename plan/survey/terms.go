@@ -121,6 +121,9 @@ func (r *Request) completed(s compiled.Job) compiled.Job {
 	s.Select = alsoSelect(s.Select, s.FileNameColumn)
 	if d := r.Output.Dataset; d != nil && r.Purpose == schemas.ForFiles {
 		s.Types = d.WithEarlierTypes(s.Types)
+		if s.Declared() != nil {
+			s = s.WithNames(d.Spelled)
+		}
 	}
 	return s
 }

@@ -1,6 +1,7 @@
 package gluetest
 
 import (
+	"cmp"
 	"strings"
 	"unicode/utf8"
 )
@@ -18,6 +19,7 @@ var partitionOperations = map[string]func(*table, request) (Object, *failure){
 	"BatchGetPartition":    (*table).batchGet,
 	"BatchCreatePartition": (*table).batchCreate,
 	"BatchDeletePartition": (*table).batchDelete,
+	"BatchUpdatePartition": (*table).batchUpdate,
 }
 
 func keyOf(values []string) string { return strings.Join(values, "\x00") }
@@ -64,6 +66,16 @@ func (t *table) batchCreate(r request) (Object, *failure) {
 
 func (t *table) batchDelete(r request) (Object, *failure) {
 	return t.change(r, "PartitionsToDelete", maxDeleted, t.drop)
+}
+
+// batchUpdate changes no values, and fails as a whole.
+func (t *table) batchUpdate(r request) (Object, *failure) {
+	entries, failed := r.batch("Entries", maxCreated)
+	for _, entry := range entries {
+		input, _ := entry["PartitionInput"].(Object)
+		failed = cmp.Or(failed, t.drop(input), t.create(input))
+	}
+	return Object{}, failed
 }
 
 // batch returns the partitions of a request. A single invalid one fails the whole call.

@@ -32,6 +32,8 @@ type registration struct {
 	// New are the directories that become partitions, and Emptied those that lose files and get none.
 	New     []string `json:"new,omitempty"`
 	Emptied []string `json:"emptied,omitempty"`
+	// Retyped are partitions with earlier types, all of whose files the job replaces.
+	Retyped []string `json:"retyped,omitempty"`
 }
 
 // dirsOf returns the sorted directories of the partitions that have some files.
@@ -90,6 +92,15 @@ func (p place) planRegistration(ctx context.Context, a commit.StepArgs, added []
 		return nil, model.Failf(model.ReasonUser, "%s has data files, but is no partition of table %s, so the job would "+
 			"bring back or remove rows that the table does not have: add the partition in Glue, or remove these files",
 			model.Value(t.Location+"/"+dirs[0]), t)
+	}
+	if len(r.Columns) > 0 {
+		next.Retyped = lists.Filter(written, func(dir string) bool { return !isNew(dir) && found[dir].OtherType != "" })
+	}
+	if dirs := next.Retyped; len(dirs) > 0 && a.Replacement.Scope == layout.ScopeFiles {
+		return nil, model.Failf(model.ReasonUser, "column %q has another type in the partition %s than in table %s, so "+
+			"readers would fail on new files there: first convert the old ones with `sluice repartition table:%[3]s "+
+			"--out-table %[3]s --catalog %s --mode overwrite`", found[dirs[0]].OtherType, model.Value(dirs[0]), t,
+			layout.Quote(t.Catalog))
 	}
 	if r.ListsAll && a.Replacement.Scope == layout.ScopeWritten { // a value can have another spelling there
 		all, err := t.Partitions(ctx)
@@ -151,7 +162,7 @@ func (p place) define(ctx context.Context, a commit.StepArgs) error {
 // register makes the new directories of a committed job partitions, and returns the table; nil if nothing is to do
 // there. isOwn is false if another process ends the job.
 func (p place) register(ctx context.Context, r *registration, isOwn bool) (*glue.Table, error) {
-	if r == nil || len(r.New)+len(r.Emptied) == 0 {
+	if r == nil || len(r.New)+len(r.Emptied)+len(r.Retyped) == 0 {
 		return nil, nil
 	}
 	t, err := glue.Reopen(ctx, r.GlueTable)
@@ -166,7 +177,10 @@ func (p place) register(ctx context.Context, r *registration, isOwn bool) (*glue
 		return nil, model.Failf(model.ReasonUser, "another program has dropped or moved table %s while the job "+
 			"published its files in %s", r.GlueTable, p.url)
 	}
-	return t, t.Register(ctx, r.New)
+	if err := t.Register(ctx, r.New); err != nil {
+		return nil, err
+	}
+	return t, t.Retype(ctx, r.Retyped)
 }
 
 // dropEmptied drops the partitions that have no data after a job has removed its old files. t is the result of register.

@@ -86,8 +86,8 @@ func writtenStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64
 	per := perSecond(dt.Unit)
 	zoned := dt.TimeZone != ""
 	needsZone := zoned && f.Strict && p == nil
-	truncates := f.Truncates
-	quick := newQuickStamps(per, zoned)
+	truncates, takesZone := f.Truncates, zoned || f.AnyZone
+	quick := newQuickStamps(per, takesZone)
 	return func(text []byte) (int64, error) {
 		if p == nil && (!needsZone || endsWithZone(text)) {
 			if v, ok := quick.parse(text); ok {
@@ -101,7 +101,7 @@ func writtenStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64
 			return 0, errStamp
 		case p != nil && !p.parse(text, &m):
 			return 0, Misfit(fmt.Sprintf("is no timestamp in the form %q", p.text))
-		case m.zoned && !zoned:
+		case m.zoned && !takesZone:
 			return 0, errZone
 		case needsZone && !m.zoned:
 			return 0, ErrNoZone

@@ -39,6 +39,8 @@ type Formats struct {
 	Unit time.Duration
 	// Truncates drops the digits of a timestamp that its type cannot store.
 	Truncates bool
+	// AnyZone gives a column without a zone the time in UTC for a text with an offset, instead of refusing that.
+	AnyZone bool
 }
 
 // SetPatterns sets the patterns of dates and timestamps that are not set yet. An empty text sets none.

@@ -96,8 +96,21 @@ func (r *recordReader) givenSchema(ctx context.Context, found []parquet.Found, s
 		return nil, err
 	}
 	r.stated = statement{dialect: reading.Dialect, byPosition: reading.Complete, complete: reading.Complete}
-	first := max(slices.IndexFunc(found, func(f parquet.Found) bool { return f.Size > 0 }), 0)
-	probe := func() textinfer.Result { return r.probe(ctx, sources[first], f, given.Arrow) }
+	if given.InCatalog { // it describes these very files, so they have nothing to add
+		r.stated.byPosition, r.stated.partitions = false, partitionsOf(given)
+		r.stated.dialect.SkipLines, r.stated.dialect.NoHeader = reading.HeaderLines, f == model.FormatCSV
+	} else {
+		first := max(slices.IndexFunc(found, func(f parquet.Found) bool { return f.Size > 0 }), 0)
+		r.adaptTo(found[first], given, reading, f, func() textinfer.Result { return r.probe(ctx, sources[first], f, given.Arrow) })
+	}
+	return arrowlane.ToParquet(arrow.NewSchema(slices.DeleteFunc(given.Arrow.Fields(), func(f arrow.Field) bool {
+		return slices.ContainsFunc(r.stated.partitions, f.Equal)
+	}), nil))
+}
+
+// adaptTo completes stated with what the first file shows. A user's statement can be meant for other files.
+func (r *recordReader) adaptTo(first parquet.Found, given *schemafile.Schema, reading schemafile.Reading, f model.Format,
+	probe func() textinfer.Result) {
 	// Hive could not divide such files, so STORED AS TEXTFILE is not about them.
 	if reading.OwnDelimiter && given.Arrow.NumFields()-given.Table.NumDeclared > 1 && probe().Schema.NumFields() == 1 {
 		r.stated.complete = false
@@ -110,11 +123,8 @@ func (r *recordReader) givenSchema(ctx context.Context, found []parquet.Found, s
 		}
 	}
 	if len(given.Table.PartitionBy) > 0 {
-		r.stated.partitions = r.outsideFiles(given, found[first], probe(), f)
+		r.stated.partitions = r.outsideFiles(given, first, probe(), f)
 	}
-	return arrowlane.ToParquet(arrow.NewSchema(slices.DeleteFunc(given.Arrow.Fields(), func(f arrow.Field) bool {
-		return slices.ContainsFunc(r.stated.partitions, f.Equal)
-	}), nil))
 }
 
 // readingOf returns how the statement of a schema file reads the files of the job, or refuses it.

@@ -237,6 +237,9 @@ func (r *Run) mayStart(hasRows func() (bool, error)) error {
 		return model.Failf(model.ReasonUser,
 			"the output %s is a mount point, so its read list %s would be on another disk, which a container may lose: write to a directory below it, or name a lasting place with --read-list", out, r.Dir)
 	}
+	if r.job.Glue != nil {
+		return mayStartInTable(&r.job, hasRows)
+	}
 	if r.job.FromNow || len(r.job.UniqueBy) > 0 { // with a key, a row that is read again is not added twice
 		return nil
 	}

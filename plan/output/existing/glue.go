@@ -130,10 +130,14 @@ func (d *DataSet) declare(t *glue.Table) error {
 // type in Hive.
 func likeStored(declared, old schema.Node, valueless Valueless) (schema.Node, error) {
 	n, err := blend(declared, old, func(declared, old schema.Node) schema.Node {
-		if !valueless[old] && HiveType(declared) == HiveType(old) && !isInt96(old) {
-			return old
+		switch {
+		case valueless[old] || HiveType(declared) != HiveType(old):
+			return declared
+		case isInt96(old): // pyarrow and DuckDB find no zone in it, and cannot join it with a type that has one
+			return schema.MustPrimitive(schema.NewPrimitiveNodeLogical(old.Name(), old.RepetitionType(),
+				schema.NewTimestampLogicalType(false, schema.TimeUnitMicros), arrowparquet.Types.Int64, -1, -1))
 		}
-		return declared
+		return old
 	})
 	if err != nil {
 		return nil, err
@@ -207,6 +211,14 @@ func (d *DataSet) withStoredZones(rows *schema.Schema) (*schema.Schema, error) {
 		}
 	}
 	return rows, nil
+}
+
+// Spelled returns a name in the case that the files of a table have. Users of Glue cannot know it.
+func (d *DataSet) Spelled(name string) string {
+	if column := d.Column(name); column != nil {
+		return column.Name()
+	}
+	return name
 }
 
 // DeclaresKey reports whether Glue states the type of a partition column.
