@@ -181,7 +181,6 @@ def of_tuned_jobs(options: argparse.Namespace) -> Iterator[Block]:
     if saved := gather("cores", options, len(corejobs.JOBS)):
         titled = {job.title: saved.results[name] for name, job in corejobs.JOBS.items()}
         head = ["## Jobs that we have tuned", f"`make bench-cores {saved.pairs}` {saved.setting}"]
-        yield Block(PAGE, "tuned jobs", [*head, summary(titled)])
         yield Block(TABLES, "tuned jobs", [*head, *everyday.against_peers(titled)])
 
 
