@@ -71,6 +71,10 @@ nav:
   - Internals:
       - internals/architecture.md
       - internals/avoiding-executors.md
+      - internals/details-jobs.md
+      - internals/details-changes.md
+      - internals/details-columns.md
+      - internals/details-operations.md
       - internals/formats.md
       - internals/packages.md
       - internals/contributing.md
