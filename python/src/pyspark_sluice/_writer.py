@@ -16,9 +16,9 @@ from pyspark.sql.datasource import DataSourceArrowWriter, WriterCommitMessage
 from pyspark_sluice._options import Job
 from pyspark_sluice._schema import arrow_schema, with_spark_schema
 from pyspark_sluice._staging import Staging
+from sluice._notes import receipt_of
 from sluice._options import flags
 from sluice._process import run
-from sluice._receipt import receipt_of
 
 if TYPE_CHECKING:
     import pyarrow as pa

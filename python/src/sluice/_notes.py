@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from sluice._errors import SluiceWarning, callers
 from sluice._options import as_arguments
+from sluice._receipt import Receipt
 
 Note = Mapping[str, str]
 """A note of the binary, with "code", "severity" and "text". One that only repeats the arguments has "quiet"."""
@@ -19,3 +21,10 @@ def warn_of(notes: Iterable[Note], *, all_severities: bool = False) -> None:
         warning = SluiceWarning(as_arguments(text))
         warning.code = code
         warnings.warn(warning, stacklevel=callers())
+
+
+def receipt_of(fields: Any) -> Receipt:
+    """Returns the receipt of a job that has ended, and issues its warnings."""
+    receipt = Receipt(fields)
+    warn_of(receipt.get("note_details", []))
+    return receipt

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sluice._notes import warn_of
-from sluice._receipt import Receipt, receipt_of
+from sluice._notes import receipt_of, warn_of
+from sluice._receipt import Receipt
 
 
 class Preview(Receipt):

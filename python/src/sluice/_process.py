@@ -15,10 +15,9 @@ from typing import IO, Any
 from sluice._binary import binary
 from sluice._errors import FilesWaitError, of_exit_code
 from sluice._keys import Storage
-from sluice._notes import Note
+from sluice._notes import Note, receipt_of
 from sluice._options import as_arguments
 from sluice._progress import Display, Progress, display
-from sluice._receipt import receipt_of
 from sluice._storage import environment
 
 END_MARK = b"\xff\xff\xff\xff\x00\x00\x00\x00"

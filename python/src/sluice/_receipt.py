@@ -6,7 +6,6 @@ import html
 from typing import Any
 
 from sluice._changes import RowChanges, changes_of
-from sluice._notes import warn_of
 
 
 class Receipt(dict[str, Any]):
@@ -117,13 +116,6 @@ class Receipt(dict[str, Any]):
             for n, v in self._lines()
         )
         return f"<table><caption>job {html.escape(self.job)} {html.escape(str(self['state']))}</caption>{rows}</table>"
-
-
-def receipt_of(fields: Any) -> Receipt:
-    """Returns the receipt of a job that has ended, and issues its warnings."""
-    receipt = Receipt(fields)
-    warn_of(receipt.get("note_details", []))
-    return receipt
 
 
 def readable(size: float) -> str:
