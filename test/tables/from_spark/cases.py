@@ -331,12 +331,7 @@ CASES: dict[str, list[Case]] = {
     '.withColumn("id", col("id").cast("int"))': [
         CHANGE,
         replace(CHANGE, script='spark.read.json("in")CALL.write.parquet("out")', files={"in/a.json": '{"id": "12"}'}),
-        replace(
-            CHANGE,
-            before='events.withColumn("id", col("id").cast("string")).write.parquet("in")',
-            says="to turn text in Parquet into numbers",
-            refusal="sluice query",
-        ),
+        replace(CHANGE, before='events.withColumn("id", col("id").cast("string")).write.parquet("in")'),
         replace(
             CHANGE,
             before='events.withColumn("id", lit(2.5)).write.parquet("in")',
