@@ -65,7 +65,7 @@ func Widest(a, b schema.Node) (_ schema.Node, ok bool) {
 // widest returns the type that the values of both types are converted to; ok is false if no type can store the values
 // of both. In three cases a few values cannot be stored: integers beyond 2^53 as DOUBLE, UINT(64) above the maximum of
 // INT64 as INT64, and very distant times in a finer unit. Reading such a value returns an error; see leafReader.check.
-// The table in docs/reference/inputs.md lists all pairs.
+// The table in docs/internals/details-columns.md lists all pairs.
 func widest(a, b leafType) (t leafType, ok bool) {
 	if a.same(b) {
 		return a, true
