@@ -1109,8 +1109,8 @@ type JobProgress = model.JobProgress
 //		// Exclude leaves out input files and directories whose name, or path below the input, matches one of these patterns.
 //		Exclude []string
 //
-//		// New reads only the input files that earlier jobs with this output have not read, and appends their rows. It implies
-//		// MergeSchema.
+//		// New reads only the input files that earlier jobs with this output have not read, and appends their rows. They may
+//		// lack columns, but a new column needs MergeSchema.
 //		New bool
 //		// NewInput is the key of Inputs to which New applies. The other inputs are read whole. It implies New, and is the
 //		// default if there is only one.

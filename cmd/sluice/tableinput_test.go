@@ -132,7 +132,7 @@ func TestVerifyComparesTables(t *testing.T) {
 		{[]string{delta, changedName}, 3, "54 rows in"},
 		{[]string{table.now, table.then, "--as-of", "0"}, 2, "files have no earlier states"},
 		{[]string{"table:db.other", table.now}, 2, "db.other"},
-		{[]string{changedName, table.now, "--catalog="}, 2, "--catalog: table:db.events is an Iceberg table"},
+		{[]string{changedName, table.now, "--catalog="}, 2, "--catalog: table:db.events is a table"},
 	} {
 		r := sluice(t, append([]string{"verify", "--catalog", table.catalog}, c.args...)...)
 		if r.code != c.code || !strings.Contains(r.stderr+r.stdout, c.says) {
