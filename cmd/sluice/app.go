@@ -16,6 +16,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/nearest"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
 	"github.com/sluice-engine/sluice/node/report"
@@ -191,17 +193,22 @@ func (a *app) newRoot() *cobra.Command {
 // newHelp returns the help command. That of cobra ignores arguments that are not commands.
 func (a *app) newHelp() *cobra.Command {
 	return &cobra.Command{
-		Use: "help [COMMAND | TOPIC]", Short: "Show help for a command, or for the topics repairs and tuning",
+		Use: "help [COMMAND | TOPIC]", Short: "Show help for a command, or for a topic such as csv or output",
+		Long:    "Describes a command, or the flags of one of these topics:\n\n" + listOfTopics(),
 		GroupID: groupOther, Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			for _, t := range helpTopics {
-				if slices.Equal(args, []string{t.name}) {
+			for i := range helpTopics {
+				if t := &helpTopics[i]; slices.Equal(args, []string{t.name}) {
 					return t.print(c.OutOrStdout(), c.Root())
 				}
 			}
 			about, rest, err := c.Root().Find(args)
 			if err == nil && len(rest) > 0 {
 				err = a.noSuchCommand(about, rest)
+				topics := lists.Of(helpTopics, func(t helpTopic) string { return t.name })
+				if near, ok := nearest.Of(args[0], topics); ok && len(args) == 1 {
+					err = usagef("unknown topic %q: did you mean %q?", args[0], near)
+				}
 			}
 			if err != nil {
 				return err

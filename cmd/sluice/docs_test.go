@@ -1,10 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,17 +18,20 @@ import (
 // docsPath is the reference of the command line. The program writes all of it.
 const docsPath = "../../docs/reference/commands.md"
 
+// docsPage has ' in place of each backquote.
 const docsPage = `# Command line reference
 
-Written by ` + "`go test ./cmd/sluice -run TestDocs -rewrite`" + `; do not edit. [Jobs](../reference/jobs.md) explains how the
-commands work together.
+Written by 'go test ./cmd/sluice -run TestDocs -rewrite'; do not edit.
+
+Run 'sluice COMMAND --help' for a description with examples, and for the exact flags that the command takes. Here,
+each command lists its own flags, and links to the sections with its shared ones. 'sluice completion SHELL' prints a
+completion script for bash, zsh, fish or powershell.
 
 ## Commands
 
-Each command has its own flags, and links to the [subjects](#flags-by-subject) of its other flags.
-` + "`-h` shows the common flags of a command, and `--help` all of them; `sluice help repairs` and `sluice help tuning`\ndescribe the rare ones. `sluice completion SHELL`" + ` prints a completion script for bash, zsh, fish or powershell.
+%s## Shared flags
 
-%s## Flags by subject
+If a flag "differs in" a command, the help of that command describes it.
 
 %s## Keys of the job file
 
@@ -39,7 +42,8 @@ Each command has its own flags, and links to the [subjects](#flags-by-subject) o
 
 func TestDocsSayWhatTheProgramSays(t *testing.T) {
 	commands := docsCommands(testRoot())
-	want := fmt.Sprintf(docsPage, docsVerbs(commands), docsSubjects(commands), docsKeys(t), docsEnvironment())
+	want := fmt.Sprintf(strings.ReplaceAll(docsPage, "'", "`"),
+		docsVerbs(commands), docsShared(commands), docsKeys(t), docsEnvironment(t))
 	page, err := os.ReadFile(docsPath)
 	if err == nil && want == string(page) {
 		return
@@ -71,37 +75,36 @@ func docsKeys(t *testing.T) string {
 		"remove_orphans": "with `mode: compact`, the age of the [orphan files](../guides/compact-and-keep.md#remove-orphan-files) to remove",
 	}
 	var b strings.Builder
-	var keys []string
+	var noKeys []string
+	for _, f := range visibleFlags(c) {
+		if !slices.Contains(jobKeys(), keyOf(f.Name)) {
+			noKeys = append(noKeys, longSpelling(f))
+		}
+	}
+	fmt.Fprintf(&b, "Each flag of `repartition` is a key, with underscores, except %s. These keys exist too:\n\n",
+		docsNames(noKeys))
 	for _, key := range slices.Sorted(slices.Values(jobKeys())) {
 		if text, ok := withoutFlag[key]; ok {
 			fmt.Fprintf(&b, "- `%s`: %s\n", key, text)
-			continue
-		}
-		if c.Flags().Lookup(flagOf(key)) == nil {
+		} else if c.Flags().Lookup(flagOf(key)) == nil {
 			t.Errorf("the key %s is no flag of repartition: describe it in docsKeys", key)
 		}
-		keys = append(keys, "`"+key+"`")
 	}
-	fmt.Fprintf(&b, "\nThese keys have the meaning of the flags of `repartition`: %s.\n", strings.Join(keys, ", "))
 	return b.String()
 }
 
-func docsEnvironment() string {
-	var b strings.Builder
-	b.WriteString("| variable | flag |\n|---|---|\n| `SLUICE_TOKEN` | the token itself, where `--token-file` is not given |\n")
-	b.WriteString("| `SLUICE_DEFAULT_KEY` | `--key` of `repartition`, `run`, `plan` and `submit`, where the job file has no `key` either |\n")
-	c := testRoot()
-	seen := map[string]bool{}
-	add := func(f *pflag.Flag) {
-		if v, ok := envFlags[f.Name]; ok && !seen[v] {
-			seen[v] = true
-			fmt.Fprintf(&b, "| `%s` | `--%s` |\n", v, f.Name)
+func docsNames(names []string) string { return "`" + strings.Join(names, "`, `") + "`" }
+
+func docsEnvironment(t *testing.T) string {
+	for flag, variable := range envFlags {
+		if variable != "SLUICE_"+strings.ToUpper(keyOf(flag)) {
+			t.Errorf("%s sets --%s, but the page says that their names agree", variable, flag)
 		}
 	}
-	for _, sub := range append(c.Commands(), c) {
-		sub.LocalFlags().VisitAll(add)
-	}
-	return b.String()
+	variables := docsNames(slices.Sorted(maps.Values(envFlags)))
+	return "These variables set the flag of the same name: " + variables + ".\n\n" +
+		"`SLUICE_TOKEN` holds the token itself, if you give no `--token-file`. `SLUICE_DEFAULT_KEY` sets `--key` for\n" +
+		"`repartition`, `run`, `plan` and `submit`, unless the job file has a `key`.\n"
 }
 
 // docsCommands returns the commands below parent, except those that only group others.
@@ -119,118 +122,134 @@ func docsCommands(parent *cobra.Command) []*cobra.Command {
 	return commands
 }
 
-// flagUse is one meaning of a flag, with the commands in which the flag has it.
-type flagUse struct {
-	syntax, text string
-	verbs        []string
+// otherFlags is the section of the flags that several commands have, but not repartition.
+const otherFlags = "Other flags"
+
+// docsSection returns the title of the section that describes a flag of a command, or "" if no other command has it.
+func docsSection(c *cobra.Command, flag string, commands []*cobra.Command) string {
+	if topic := topicOf(c, flag); topic != nil {
+		return topic.title
+	}
+	if lists.Count(commands, func(other *cobra.Command) bool { return showsFlag(other)(flag) }) > 1 {
+		return otherFlags
+	}
+	return ""
 }
 
-// subjectOfJobs is the subject of the main flags of repartition, which several commands have.
-const subjectOfJobs = "Partitions and output"
-
-// subjects returns the flags of a command by their subjects. Its own flags have sectionMain.
-func subjects(c *cobra.Command) map[string][]*pflag.Flag {
-	repartition, _, _ := c.Root().Find([]string{"repartition"})
-	flags := map[string][]*pflag.Flag{}
-	add := func(f *pflag.Flag, subject string) {
-		if marked := f.Annotations[sectionKey]; len(marked) > 0 && marked[0] != sectionMain {
-			subject = marked[0]
-		} else if same := repartition.LocalFlags().Lookup(f.Name); same != nil && same.Usage == f.Usage {
-			subject = cmp.Or(slices.Concat(same.Annotations[sectionKey], []string{""})[0], subjectOfJobs)
-		}
-		if !f.Hidden && f.Name != "help" {
-			flags[subject] = append(flags[subject], f)
-		}
-	}
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) { add(f, sectionMain) })
-	c.InheritedFlags().VisitAll(func(f *pflag.Flag) { add(f, sectionHere) })
-	return flags
+func docsSections() []string {
+	return append(lists.Of(helpTopics, func(t helpTopic) string { return t.title }), otherFlags)
 }
 
-func allSubjects() []string { return append([]string{subjectOfJobs}, sections[1:]...) }
-
-// addFlagUse adds a command to the meaning that the flag has in it.
-func addFlagUse(uses []flagUse, f *pflag.Flag, verb string) []flagUse {
-	value, text := unquoteUsage(f)
-	if i := slices.IndexFunc(uses, func(u flagUse) bool { return u.text == text }); i >= 0 {
-		uses[i].verbs = append(uses[i].verbs, verb)
-		return uses
-	}
-	syntax := "--" + f.Name
-	switch {
-	case f.Shorthand == f.Name:
-		syntax = "-" + f.Shorthand
-	case f.Shorthand != "":
-		syntax = "-" + f.Shorthand + ", " + syntax
-	}
-	return append(uses, flagUse{syntax: syntax + valueSyntax(f, value), text: text, verbs: []string{verb}})
+// docsFlag is the list item of a flag, without its line end.
+func docsFlag(f *pflag.Flag, note string) string {
+	head, text := flagSyntax(f)
+	return fmt.Sprintf("- `%s`%s: %s", strings.TrimSpace(head), note, text)
 }
 
-// docsFlag is the list item of a flag: its most common meaning, followed by those that it has in other commands.
-func docsFlag(uses []flagUse) string {
-	slices.SortStableFunc(uses, func(a, b flagUse) int { return len(b.verbs) - len(a.verbs) })
-	var b strings.Builder
-	fmt.Fprintf(&b, "- `%s`: %s\n", uses[0].syntax, uses[0].text)
-	for _, u := range uses[1:] {
-		syntax := ""
-		if u.syntax != uses[0].syntax {
-			syntax = "`" + u.syntax + "`: "
-		}
-		fmt.Fprintf(&b, "  - *%s*: %s%s\n", strings.Join(u.verbs, ", "), syntax, u.text)
-	}
-	return b.String()
-}
-
-// docsVerbs describes each command, and names all its flags. A text of several commands appears once.
+// docsVerbs says what each command does, and describes the flags that only it has.
 func docsVerbs(commands []*cobra.Command) string {
 	var b strings.Builder
 	for _, c := range commands {
-		about := cmp.Or(c.Long, c.Short)
-		for owner, shared := range map[string]string{"repartition": partitionersHelp, "query": queryText} {
-			if verbOf(c) != owner {
-				about = strings.Replace(about, wrapParagraphs(shared), "See also sluice "+owner+".", 1)
+		var own strings.Builder
+		has := map[string]bool{}
+		for _, f := range visibleFlags(c) {
+			title := docsSection(c, f.Name, commands)
+			has[title] = true
+			if title == "" {
+				own.WriteString(docsFlag(f, "") + "\n")
 			}
 		}
-		fmt.Fprintf(&b, "### sluice %s\n\n```\n%s\n\n%s\n", verbOf(c), c.UseLine(), strings.TrimSpace(about))
-		if c.HasExample() {
-			fmt.Fprintf(&b, "\nExamples:\n%s\n", strings.TrimRight(c.Example, "\n"))
-		}
-		b.WriteString("```\n\n")
-		flags := subjects(c)
-		for _, f := range flags[sectionMain] {
-			b.WriteString(docsFlag(addFlagUse(nil, f, verbOf(c))))
-		}
-		for _, subject := range allSubjects() {
-			names := lists.Of(flags[subject], func(f *pflag.Flag) string {
-				return "`" + map[bool]string{true: "-", false: "--"}[f.Name == f.Shorthand] + f.Name + "`"
-			})
-			anchor := strings.NewReplacer(" ", "-", ",", "").Replace(strings.ToLower(subject))
-			if len(names) > 0 {
-				fmt.Fprintf(&b, "- [%s](#%s): %s\n", subject, anchor, strings.Join(names, ", "))
+		var links []string
+		for _, title := range lists.Filter(docsSections(), func(title string) bool { return has[title] }) {
+			word := "other"
+			if i := slices.IndexFunc(helpTopics, func(t helpTopic) bool { return t.title == title }); i >= 0 {
+				word = helpTopics[i].name
 			}
+			anchor := strings.ReplaceAll(strings.ToLower(title), " ", "-")
+			links = append(links, fmt.Sprintf("[%s](#%s)", word, anchor))
+		}
+		syntax := ""
+		if line := strings.TrimSuffix(c.UseLine(), " [flags]"); line != c.CommandPath() {
+			syntax = "`" + line + "`\n\n"
+		}
+		fmt.Fprintf(&b, "### %s\n\n%s%s. Flags: %s.\n\n", c.CommandPath(), syntax, c.Short, strings.Join(links, ", "))
+		if own.Len() > 0 {
+			b.WriteString(own.String() + "\n")
+		}
+	}
+	return b.String()
+}
+
+// docsShared describes each flag of several commands once.
+func docsShared(commands []*cobra.Command) string {
+	// The first meaning of a flag is the one that the page gives.
+	commands = slices.Clone(commands)
+	slices.SortStableFunc(commands, func(a, b *cobra.Command) int {
+		return lists.TrueFirst(a.Name() == "repartition", b.Name() == "repartition")
+	})
+	names := map[string][]string{}
+	for _, c := range commands {
+		for _, f := range visibleFlags(c) {
+			title := docsSection(c, f.Name, commands)
+			names[title] = lists.AppendNew(names[title], f.Name)
+		}
+	}
+	var b strings.Builder
+	for _, title := range docsSections() {
+		fmt.Fprintf(&b, "### %s\n\n", title)
+		for _, name := range slices.Sorted(slices.Values(names[title])) {
+			b.WriteString(docsMeanings(meaningsOf(name, commands), title == otherFlags))
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// docsSubjects describes the flags of each subject, each once.
-func docsSubjects(commands []*cobra.Command) string {
+// allMeanings are the flags that do something quite different in some commands, so the page gives each meaning.
+var allMeanings = []string{"by", "file", "listen", "unique-by", "where"}
+
+// docsMeanings is the list item of a shared flag.
+func docsMeanings(meanings []flagMeaning, nameCommands bool) string {
+	verbs := func(commands []*cobra.Command) string {
+		return docsNames(slices.Sorted(slices.Values(lists.Of(commands, verbOf))))
+	}
+	first, note := meanings[0], ""
+	if nameCommands {
+		note = " (" + verbs(first.commands) + ")"
+	}
 	var b strings.Builder
-	for _, subject := range allSubjects() {
-		uses := map[string][]flagUse{}
-		for _, c := range commands {
-			for _, f := range subjects(c)[subject] {
-				uses[f.Name] = addFlagUse(uses[f.Name], f, verbOf(c))
+	b.WriteString(docsFlag(first.flag, note))
+	var others []*cobra.Command
+	for _, m := range meanings[1:] {
+		if _, text := unquoteUsage(m.flag); slices.Contains(allMeanings, m.flag.Name) {
+			fmt.Fprintf(&b, "\n    - in %s: %s", verbs(m.commands), text)
+		} else {
+			others = append(others, m.commands...)
+		}
+	}
+	if len(others) > 0 {
+		b.WriteString(". Differs in " + verbs(others))
+	}
+	return b.String() + "\n"
+}
+
+func TestDocsListEachFlagOnce(t *testing.T) {
+	page, err := os.ReadFile(docsPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries := map[string]int{}
+	item := regexp.MustCompile("(?m)^ *- `(?:-\\w, )?--?([\\w-]+)")
+	for _, entry := range item.FindAllStringSubmatch(string(page), -1) {
+		entries[entry[1]]++
+	}
+	for _, c := range docsCommands(testRoot()) {
+		for _, f := range visibleFlags(c) {
+			if entries[f.Name] != 1 {
+				t.Errorf("%s lists --%s of %s %d times, want once", docsPath, f.Name, verbOf(c), entries[f.Name])
 			}
 		}
-		fmt.Fprintf(&b, "### %s\n\n", subject)
-		for _, name := range slices.Sorted(maps.Keys(uses)) {
-			b.WriteString(docsFlag(uses[name]))
-		}
-		b.WriteString("\n")
 	}
-	return b.String()
 }
 
 func TestHelpListsTheVerbs(t *testing.T) {
@@ -272,6 +291,9 @@ func TestHelpFitsATerminal(t *testing.T) {
 	help := must(t, "--help")
 	for _, c := range docsCommands(testRoot()) {
 		help += must(t, append(strings.Fields(verbOf(c)), "--help")...)
+	}
+	for _, topic := range helpTopics {
+		help += must(t, "help", topic.name)
 	}
 	for _, line := range strings.Split(help, "\n") {
 		if len(line) > usageWidth {

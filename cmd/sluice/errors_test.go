@@ -181,6 +181,7 @@ func TestMistakesGetOneClearLine(t *testing.T) {
 		{"run", 2, "-f is missing: give the job file"},
 		{"run job.yaml", 2, "give the job file with -f: sluice run -f job.yaml"},
 		{"help repartitoin", 2, `unknown command "repartitoin": did you mean "repartition"?`},
+		{"help inputs", 2, `unknown topic "inputs": did you mean "input"?`},
 		{"help get jbos", 2, `unknown command "jbos": did you mean "jobs"?`},
 		{"run -f nowhere.yaml", 2, "-f nowhere.yaml: no such file or directory"},
 		{"run landing -f job.yaml", 2,

@@ -201,7 +201,7 @@ func (a *app) help(c *cobra.Command, whole func(*cobra.Command, []string)) {
 		head, _ := flagSyntax(c.Flags().Lookup(summary.name))
 		usageFlag(&b, head, summary.text)
 	}
-	fmt.Fprintf(&b, "\nRun `%s --help` for details and all flags.\n", c.CommandPath())
+	fmt.Fprintf(&b, "\nRun `%s --help` for details and more flags.\n", c.CommandPath())
 	if _, err := fmt.Fprint(c.OutOrStdout(), b.String()); err != nil {
 		c.PrintErrln(err)
 	}

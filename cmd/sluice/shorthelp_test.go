@@ -61,18 +61,36 @@ func TestCommonFlagsExist(t *testing.T) {
 	}
 }
 
-func TestLongHelpHasAllFlags(t *testing.T) {
+func TestLongHelpHasAtMost150Lines(t *testing.T) {
+	const maxLines = 150
+	eachCommand(func(c *cobra.Command, args []string) {
+		if lines := strings.Count(must(t, append(args, "--help")...), "\n"); lines > maxLines {
+			t.Errorf("%s --help has %d lines, want at most %d: see shownFlags", c.CommandPath(), lines, maxLines)
+		}
+	})
+}
+
+// The test reads the screens as a user does: it follows the line of --help that names a flag to its topic.
+func TestLongHelpLeadsToEveryFlag(t *testing.T) {
 	testpart.Only(t, "gate", "race", "platforms")
+	topics := map[string]string{}
+	for _, topic := range helpTopics {
+		topics[topic.name] = must(t, "help", topic.name)
+	}
 	eachCommand(func(c *cobra.Command, args []string) {
 		help := must(t, append(args, "--help")...)
+		described, more, _ := strings.Cut(help, "\nMore flags, described by `sluice help TOPIC`")
+		named := topicsNamedIn(more)
 		check := func(f *pflag.Flag) {
-			listed := regexp.MustCompile(`(?m)^ {2,6}(-\w, )?--?` + f.Name + `[\s[]`).MatchString(help)
-			if topic := topicOf(c, f.Name); topic != nil {
-				listed = regexp.MustCompile(`--`+f.Name+`[,\n]`).MatchString(help) &&
-					strings.Contains(must(t, "help", topic.name), "\n      --"+f.Name)
+			if f.Hidden || f.Name == "help" || describes(described, f) {
+				return
 			}
-			if !listed && !f.Hidden {
-				t.Errorf("%s --help lacks --%s, want every flag in it", c.CommandPath(), f.Name)
+			topic := named[longSpelling(f)]
+			if head, _ := flagSyntax(f); topic == "" && regexp.MustCompile(`(?m)^`+head+`\s`).MatchString(described) {
+				topic = topicOf(c, f.Name).name // --help has a summary
+			}
+			if !describes(topics[topic], f) {
+				t.Errorf("%s --help leads to the topic %q, want --%s in it", c.CommandPath(), topic, f.Name)
 			}
 		}
 		c.LocalFlags().VisitAll(check)
@@ -83,10 +101,59 @@ func TestLongHelpHasAllFlags(t *testing.T) {
 	})
 }
 
-func TestLongHelpLeadsWithTheCommonFlags(t *testing.T) {
-	_, flags, _ := strings.Cut(must(t, "repartition", "--help"), "\nCommon flags:\n")
-	mode, rare := strings.Index(flags, "  --mode "), strings.Index(flags, "  --cluster-by ")
-	if mode < 0 || mode > rare || strings.Contains(flags, "--open-cost SIZE") {
-		t.Errorf("got %s, want --mode before --cluster-by, and only the name of --open-cost", flags)
+// topicsNamedIn returns the topic of each flag in the list at the end of --help.
+func topicsNamedIn(list string) map[string]string {
+	named := map[string]string{}
+	topic := ""
+	for _, word := range strings.Fields(list) {
+		if strings.HasPrefix(word, "-") {
+			named[strings.TrimSuffix(word, ",")] = topic
+		} else {
+			topic = word
+		}
+	}
+	return named
+}
+
+// describes reports whether a screen has an entry for a flag, and the whole description of the flag.
+func describes(screen string, f *pflag.Flag) bool {
+	_, text := unquoteUsage(f)
+	oneLine := func(s string) string { return strings.Join(strings.Fields(s), " ") }
+	hasEntry := regexp.MustCompile(`(?m)^ {2,6}(-\w, )?--?` + f.Name + `[\s[]`).MatchString(screen)
+	return hasEntry && strings.Contains(oneLine(screen), oneLine(text))
+}
+
+func TestLongHelpDescribesOnlyOrdinaryFlags(t *testing.T) {
+	help := must(t, "repartition", "--help")
+	if !strings.Contains(help, "  --mode MODE ") || strings.Contains(help, "--open-cost SIZE") {
+		t.Errorf("got %s, want the description of --mode, and only the name of --open-cost", help)
+	}
+}
+
+func TestHelpNamesOnlyFlagsThatExist(t *testing.T) {
+	root := testRoot()
+	var names []string
+	for _, g := range jobGroups {
+		names = append(names, g.flags...)
+	}
+	for _, topic := range helpTopics {
+		names = append(names, topic.flags...)
+		if c, _, _ := root.Find([]string{topic.name}); c != root {
+			t.Errorf("the topic %s hides the help of a command", topic.name)
+		}
+	}
+	for _, name := range names {
+		if !showsFlag(repartitionOf(root))(name) {
+			t.Errorf("the help names --%s, want a flag of repartition", name)
+		}
+	}
+}
+
+func TestAFlagOfATopicIsSuggestedAndCompleted(t *testing.T) {
+	if r := sluice(t, "repartition", "--open-cots", "1MiB"); !strings.Contains(r.stderr, "did you mean --open-cost?") {
+		t.Errorf("got %q, want --open-cost as a suggestion", r.stderr)
+	}
+	if out := must(t, "__completeNoDesc", "repartition", "--open"); !strings.HasPrefix(out, "--open-cost\n") {
+		t.Errorf("got %q, want --open-cost as the completion", out)
 	}
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,6 +37,14 @@ func section(f *pflag.FlagSet, name string, flags ...string) {
 			panic(err) // the flag is not defined: a mistake in this package
 		}
 	}
+}
+
+// sectionOf returns the section of a flag.
+func sectionOf(f *pflag.Flag) string {
+	if marked := f.Annotations[sectionKey]; len(marked) > 0 {
+		return marked[0]
+	}
+	return sectionMain
 }
 
 // usage prints the usage of a command: its syntax, examples, subcommands, and flags by section.
@@ -85,44 +95,36 @@ func usageCommands(b *strings.Builder, c *cobra.Command) {
 	list("Commands:", "")
 }
 
-func usageFlags(b *strings.Builder, c *cobra.Command) {
-	bySection := map[string][]*pflag.Flag{}
+// visibleFlags returns the flags of a command that help describes: its own, and then those of all commands.
+func visibleFlags(c *cobra.Command) []*pflag.Flag {
+	var flags []*pflag.Flag
 	add := func(f *pflag.Flag) {
-		if f.Hidden || f.Name == "help" || isCommon(c, f.Name) || topicOf(c, f.Name) != nil {
-			return
+		if !f.Hidden && f.Name != "help" {
+			flags = append(flags, f)
 		}
-		name := sectionMain
-		if s := f.Annotations[sectionKey]; len(s) > 0 {
-			name = s[0]
-		}
-		bySection[name] = append(bySection[name], f)
 	}
 	c.LocalFlags().VisitAll(add)
-	if c.HasParent() {
-		c.InheritedFlags().VisitAll(add)
-	}
-	if common := commonFlags[verbOf(c)]; common != nil {
-		b.WriteString("\nCommon flags:\n")
-		for _, summary := range common {
-			head, text := flagSyntax(c.Flags().Lookup(summary.name))
-			usageFlag(b, head, text)
+	c.InheritedFlags().VisitAll(add)
+	return flags
+}
+
+func usageFlags(b *strings.Builder, c *cobra.Command) {
+	shown := shownFlags(c)
+	for _, g := range shown {
+		if len(g.flags) > 0 {
+			fmt.Fprintf(b, "\n%s:\n", g.title)
+		}
+		for _, name := range g.flags {
+			head, text := flagSyntax(c.Flag(name))
+			usageFlag(b, head, cmp.Or(summaryOf(c, name), text))
 		}
 	}
-	for _, s := range sections {
-		if len(bySection[s]) == 0 {
-			continue
-		}
-		title := s
-		if s == sectionMain {
-			title = "Flags"
-		}
-		fmt.Fprintf(b, "\n%s:\n", title)
-		for _, f := range bySection[s] {
-			head, text := flagSyntax(f)
-			usageFlag(b, head, text)
-		}
+	if usesTopics(c) {
+		usageTopics(b, c, shown)
 	}
-	usageTopics(b, c)
+	if slices.Contains(jobVerbs, verbOf(c)) {
+		b.WriteString("\nThe topics also have the details of the flags above.\n")
+	}
 }
 
 // usageColumn is the column at which the description of a flag begins, usageWidth the width of a line.
