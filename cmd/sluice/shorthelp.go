@@ -102,10 +102,9 @@ var commonFlags = map[string][]flagSummary{
 	"repartition": slices.Concat(jobSummaries, []flagSummary{
 		uniqueSummary,
 		{"file-name", "name files by PATTERN, such as data-{file}.csv"},
-		dryRunSummary, machineSummaries[0], launchSummary, clusterSummary,
+		dryRunSummary, machineSummaries[0], launchSummary,
 	}),
-	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries,
-		[]flagSummary{launchSummary}),
+	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries),
 	"plan": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{
 		{"exact", "scan the input to get exact row counts"},
 		{"write-schema", "save the inferred schema to FILE"},
@@ -119,7 +118,7 @@ var commonFlags = map[string][]flagSummary{
 	"query": slices.Concat(querySummaries, []flagSummary{
 		{"new", "load only the new files of the first --input"},
 		{"unique-by", "the key COLUMNS of the result, as for --mode upsert"}, singleFileSummary, dryRunSummary},
-		machineSummaries, []flagSummary{launchSummary, clusterSummary}),
+		machineSummaries, []flagSummary{launchSummary}),
 	"plan query": slices.Concat(querySummaries, []flagSummary{jsonSummary}),
 	"compact": slices.Concat([]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
