@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -116,7 +115,7 @@ func TestAllOrdersOfADirectoryAreEquallyLikely(t *testing.T) {
 		var n float64
 		_, err := fmt.Sscan(text, &n)
 		s.check(err)
-		chiSquare += math.Pow(n-50, 2) / 50
+		chiSquare += (n - 50) * (n - 50) / 50
 	}
 	if len(counts) != 24 || chiSquare > 49.7 { // one in 1,000 truly random results is above
 		t.Errorf("the orders occur %v times; chi-square is %.1f", counts, chiSquare)
