@@ -11,7 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/readfs"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -223,11 +222,8 @@ func (p *Plan) allowEmptyText(old []layout.OldFile) {
 
 // list returns the files of an output, under the claim if the job runs. Otherwise Out is "" if they are not known.
 func (r *Request) list(ctx context.Context, fsys vfs.FS, p *Plan) (listed publish.Prepared, err error) {
-	o := publish.Order{Out: p.Job.Out, Mode: tableformat.OutputOf(p.Job.Spec()).Mode,
+	o := publish.Order{Out: p.Job.Out, Mode: p.Job.ModeOfClaim(),
 		FileName: p.Job.FileName, Replaces: replace.RemovesData(p.Findings)}
-	if t := p.Job.Glue; t != nil && t.Missing && o.Mode == model.ModeError {
-		o.Mode = model.ModeAppend // no mode helps if the location has files, so register refuses them
-	}
 	switch {
 	case r.Claimer != nil:
 		return r.Claimer.Claim(ctx, p, o)

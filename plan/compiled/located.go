@@ -128,3 +128,13 @@ func (j *Job) Declared() *glue.Table {
 	}
 	return j.Glue
 }
+
+// ModeOfClaim returns the mode that decides whether the output may have files. A new table in Glue has its own refusal,
+// because no other mode would help.
+func (j *Job) ModeOfClaim() model.Mode {
+	mode := tableformat.OutputOf(j.Spec()).Mode
+	if j.Glue != nil && j.Glue.Missing && mode == model.ModeError {
+		return model.ModeAppend
+	}
+	return mode
+}
