@@ -167,7 +167,7 @@ func TestEveryFieldOfAJobIsFilled(t *testing.T) {
 		}
 	}
 	// They need other options than this job has, or a plan.
-	plantest.Want(t, empty, nil, "[Partitions File Once Result OwnInputs IsStaged OfEarlierState CSVCells respelled InputName WhereMoves]")
+	plantest.Want(t, empty, nil, "[Partitions Glue File Once Result OwnInputs IsStaged OfEarlierState CSVCells respelled InputName WhereMoves]")
 }
 
 func TestStoredFilesAreReadWithoutTheOptionsOfTheInput(t *testing.T) {
