@@ -172,7 +172,7 @@ func TestLandingZoneOnACluster(t *testing.T) {
 	z.hasRows(12)
 }
 
-// TestOtherCommandsOnAMart shows the table in docs/guides/landing-zones.md.
+// TestOtherCommandsOnAMart shows what each command does to the read list of a mart.
 //
 //sluice:part e2e
 func TestOtherCommandsOnAMart(t *testing.T) {
