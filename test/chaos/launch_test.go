@@ -259,7 +259,8 @@ func TestLaunchKeepsItsSecrets(t *testing.T) {
 			Keys      struct{ CA, Cert, Key string }
 			Reception int
 		}
-		if err := json.Unmarshal([]byte(mustRun(t, "cat", own+"/input")), &in); err != nil {
+		_, invitation, _ := strings.Cut(mustRun(t, "cat", own+"/input"), "#") // a shell takes it for a comment
+		if err := json.Unmarshal([]byte(invitation), &in); err != nil {
 			t.Fatal(err)
 		}
 		examine := func(what, text string) {
