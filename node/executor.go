@@ -65,7 +65,7 @@ type ExecutorOptions struct {
 	Created func(runDirs []string)
 }
 
-// ErrClusterEnded, as the cause of its context, stops an executor at once: nobody could take over its work.
+// ErrClusterEnded stops an executor at once if it is the cause of its context: nobody could take over its work.
 var ErrClusterEnded = errors.New("the cluster has ended")
 
 // scratchEvery is the time after which an executor renews the time stamp of its scratch data, so that other processes
