@@ -33,7 +33,7 @@ var sites = map[string]func(*site){"slurm": (*site).startSlurm, "ssh": (*site).s
 func newSite(t *testing.T, setUp func(*site)) *site {
 	t.Helper()
 	// munged wants directories that everybody can enter, and a short path for its socket.
-	dir, err := os.MkdirTemp("", "sluice-site-")
+	dir, err := os.MkdirTemp("", "sluice-site-") //nolint:usetesting // the paths of sockets must be short
 	if err != nil {
 		t.Fatal(err)
 	}
