@@ -16,7 +16,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/listing"
-	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -311,11 +310,7 @@ func (p *Plan) replaced(o *storedOutput) (read, dropped []storedFile, onlyStored
 // outside of the output.
 func (p *Plan) mixedObjects(o *storedOutput) map[storage.URL]bool {
 	objects := map[storage.URL]bool{}
-	inputs := []*survey.Survey{p.Survey}
-	if p.queries != nil {
-		inputs = p.queries.Inputs()
-	}
-	for _, in := range inputs {
+	for _, in := range p.inputs() {
 		for _, f := range in.Files() {
 			if f.Rewritten || p.Job.Removes() {
 				u, _ := storage.FromPath(f.Path)

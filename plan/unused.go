@@ -32,7 +32,7 @@ func (p *Plan) checkUnusedOptions() error {
 			return err
 		}
 		notes = append(warnOfTextOptions(&p.given, convertsText), notes...)
-	} else {
+	} else if p.readsCSV() {
 		notes = append(notes, noteOnUnwrittenNames(&p.given, p.Job.Renames())...)
 	}
 	if p.queries != nil {
@@ -45,12 +45,14 @@ func (p *Plan) checkUnusedOptions() error {
 
 // readsNoText reports whether none of the job's inputs is text, or may be on another day.
 func (p *Plan) readsNoText() bool {
-	inputs := []*survey.Survey{p.Survey}
-	if p.queries != nil {
-		inputs = p.queries.Inputs()
-	}
 	mayUse := func(s *survey.Survey) bool { return len(s.Files()) == 0 || s.Schema.Input.IsText() }
-	return !p.given.InPlace() && !slices.ContainsFunc(inputs, mayUse)
+	return !p.given.InPlace() && !slices.ContainsFunc(p.inputs(), mayUse)
+}
+
+func (p *Plan) readsCSV() bool {
+	return slices.ContainsFunc(p.inputs(), func(s *survey.Survey) bool {
+		return len(s.Files()) > 0 && s.Schema.Input.IsText() && s.Schema.Input.Records.Format == model.FormatCSV
+	})
 }
 
 // refuseReadingOptions refuses a job that reads no text, if its options can only be meant for the text that it writes.
@@ -124,7 +126,7 @@ func noteOnSortedDuplicates(job *compiled.Job) model.Notes {
 	return nil
 }
 
-// noteOnUnwrittenNames returns a note for a job that names the columns of text, and writes no header.
+// noteOnUnwrittenNames returns a note for a job that names the columns of CSV, and writes no header.
 func noteOnUnwrittenNames(job *compiled.Job, renames model.Renames) model.Notes {
 	givesNames := len(renames) > 0 || job.Schema != "" || len(job.Stages) > 0
 	if job.Format != model.FormatCSV || !job.OmitsHeader() || !givesNames || job.InPlace() {

@@ -22,6 +22,11 @@ func TestOnlyTheOutputHasAHeader(t *testing.T) {
 	}
 	s.must("verify a.txt out.csv --schema names.sql" + both)
 
+	// With JSON, the flag can only mean the output.
+	s.write("a.jsonl", `{"first":"Mary"}`+"\n")
+	s.wantSaid(s.must("convert a.jsonl first.csv --select 'first as name' --csv-no-header"), note, false)
+	s.wantFile("first.csv", "Mary\n")
+
 	for _, file := range []string{"a.txt", "b.txt"} {
 		s.must("repartition " + file + " --out days --format csv --mode append --schema names.sql" + both)
 	}
