@@ -24,7 +24,7 @@ install-gate: check-python modules
 system-%:
 	@.ci/install $*
 
-e2e.gate e2e.e2e e2e.faults e2e.versions python.gate: python/.venv/.tables
+e2e.gate e2e.guards e2e.e2e e2e.faults e2e.versions python.gate python.guards: python/.venv/.tables
 unit.slow e2e.catalogs: system-postgres
 unit.slow: system-pgbouncer
 unit.python e2e.python: system-java python/.venv/.spark
@@ -46,19 +46,13 @@ check-root:
 # The packages that run for long keep their inlining. The pointers of the codecs are not checked.
 RACE := -race $(NO_INLINING) -gcflags=$(MODULE)/...=-dwarf=false '-gcflags=github.com/klauspost/...=-dwarf=false -d=checkptr=0'
 WITH_RACE := export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
-GATE_RACE := ./coordinator ./coordinator/journal ./storage ./node/membership
 # The packages that start goroutines, or run their tests in parallel, or have a test that names the part. The generator
 # runs in the tests of others, and the planner of queries only waits for DuckDB.
 STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew|New)|t\.Parallel\(|testpart\.Only\(.*"race"
 CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(STARTS_GOROUTINES)' -- '*.go' \
   ':!test/' ':!internal/lint/' ':!shuffle/gen/' ':!plan/query/'))))
 
-.PHONY: compile-race-gate race-gate unit.race e2e.race
-compile-race-gate:
-	@$(WITH_RACE) && go list $(RACE) -export -test -deps $(GATE_RACE) >/dev/null
-race-gate: test-tools
-	@echo 'running the tests of $(GATE_RACE) with the race detector'
-	@$(WITH_RACE) && $(call go-tests,unit,test,$(RACE),$(GATE_RACE))
+.PHONY: unit.race e2e.race
 # With -short, because other parts try every step that can fail, and every random data set.
 unit.race: test-tools
 	@echo 'running the unit tests with the race detector'

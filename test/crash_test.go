@@ -233,6 +233,8 @@ var changing = []storage.Op{
 // TestKilledAtEveryChangeInABucket does the same as TestKilledAtEveryChange for an output in a bucket. In every second
 // run, the store executes the last request of the killed process. Before the recovery as well, Sluice as a reader must
 // find either the old or the new rows.
+//
+//sluice:part guards
 func TestKilledAtEveryChangeInABucket(t *testing.T) {
 	t.Parallel()
 	stride := crashStride

@@ -54,7 +54,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [slow, e2e, versions, race, tables, keep, iceberg, catalogs, delta, trino, glue, uneven, clouds,
+        part: [guards, slow, e2e, versions, race, tables, keep, iceberg, catalogs, delta, trino, glue, uneven, clouds,
                deployment, python, platforms, faults, chaos, hosts, launch, fuzz, vulnerabilities, release]
     steps:
       - uses: actions/checkout@v5

@@ -16,7 +16,7 @@ func (s *scene) wantMartIDs(ids ...string) {
 }
 
 func TestTheOpenDayStaysNew(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	const (
 		load   = `repartition zone --where "dt < '%s'"`
 		query  = `query "select id, n * 2 as n from t where dt < '%s' and n > 0" --input t=zone`

@@ -9,7 +9,7 @@ import (
 )
 
 func TestACorrectedTimeGetsItsDay(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	const job = "repartition --out mart "
 	for name, c := range map[string]struct{ format, rule, job string }{
 		"upsert of Delta":    {"delta", "date(ts) as ts_day", job + "in/a.parquet --mode upsert --unique-by id"},
@@ -97,7 +97,7 @@ func TestANamedPartitionColumnKeepsItsValuesOrStopsTheJob(t *testing.T) {
 }
 
 func TestTheWaysOnForOtherValuesOfAComputedColumn(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"parquet", "delta"} {
 		s := newTableScene(t)
 		const rule = " --partition-by 'date(ts) as dt'"

@@ -22,7 +22,7 @@ import (
 )
 
 func TestDryRunsAgreeWithJobs(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	compareDryRuns(t, 120)
 }
 

@@ -34,7 +34,7 @@ func (s *scene) teamsApart() {
 }
 
 func TestADirectoryForTheEmptyTextStaysApartFromNull(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", "")
 	s.write("empty.json", `{"id":4,"v":"new","team":""}`)
 	s.write("zone/both.json", `{"id":5,"v":"new","team":null}`+"\n"+`{"id":6,"v":"new","team":""}`)
@@ -85,7 +85,7 @@ func TestAKeyRefillsTheEmptyTextApartFromNull(t *testing.T) {
 }
 
 func TestAnEmptyTextNeedsNullIfOnce(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"parquet", "csv", "delta"} {
 		s := newScene(t, "", "")
 		s.write("zone/0.json", `{"id":9,"team":"z"}`)

@@ -118,7 +118,7 @@ func TestTheAdviceOnAnEncodingGarblesNoOtherFile(t *testing.T) {
 }
 
 func TestAnInputOfAQueryHasItsOwnEncoding(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.write("a/1.csv", "id,city\n1,Köln\n")
 	s.write("b/1.json", "{\"n\":2,\"city\":\"K\xf6ln\"}\n")

@@ -28,7 +28,7 @@ var numFedQueries = flag.Int("queries", 3, "the number of feeds of TestFedQuerie
 // Jobs are killed and repeated. A job may be refused only for a column without any value so far, or for one that a file
 // lacks, and then gets --type.
 func TestFedQueries(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	duckDB := duckdbtest.Program(t).Path
 	for k, kind := range drawnKinds {
 		t.Run(kind, func(t *testing.T) {

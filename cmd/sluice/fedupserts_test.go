@@ -16,7 +16,7 @@ import (
 // TestFedUpserts compares drawn change feeds, which a query with --new upserts, with a map of the newest row of each
 // key. Jobs are killed and repeated. Files repeat rows, arrive a second time, and are damaged for a day.
 func TestFedUpserts(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	duckDB := duckdbtest.Program(t).Path
 	for k, kind := range drawnKinds {
 		t.Run(kind, func(t *testing.T) {

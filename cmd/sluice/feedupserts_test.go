@@ -13,7 +13,7 @@ import (
 const upsertFeed = "repartition landing --out mart --new --settle 0 --mode upsert --unique-by id"
 
 func TestAnUpsertReadsAPriceThatReturns(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	const ten, first = "id,price\n1,10\n", "landing/05/1.csv"
 	for name, c := range map[string]struct {
 		third, flags   string

@@ -20,7 +20,7 @@ func runInGlue(t *testing.T, cases map[string]func(s *glueScene)) {
 }
 
 func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	runInGlue(t, map[string]func(*glueScene){
 		"append": func(s *glueScene) {
 			s.people()
@@ -139,7 +139,7 @@ func TestEachVerbKeepsGlueUpToDate(t *testing.T) {
 }
 
 func TestGlueHasTheStoredTypes(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	runInGlue(t, map[string]func(*glueScene){
 		"of an empty table": func(s *glueScene) {
 			s.create("zip string, amount decimal(10,2), n smallint", "code string, month int")
@@ -251,7 +251,7 @@ func TestGlueHasTheStoredTypes(t *testing.T) {
 }
 
 func TestOnlyRegisteredPartitionsCount(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	runInGlue(t, map[string]func(*glueScene){
 		"a dropped partition": func(s *glueScene) {
 			s.people()
@@ -447,7 +447,7 @@ func TestGlueHasOtherKindsOfTables(t *testing.T) {
 }
 
 func TestARegistrationIsFinished(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	refuse := func(s *glueScene, operation string) {
 		s.glue.SetHook(func(c gluetest.Call) gluetest.Fault {
 			if c.Operation == operation {

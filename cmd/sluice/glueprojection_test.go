@@ -20,7 +20,7 @@ func (s *glueScene) project(days string) {
 }
 
 func TestOnlyProjectedPartitionsCount(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	runInGlue(t, map[string]func(*glueScene){
 		"other directories stay": func(s *glueScene) {
 			s.project("2020-01-01,NOW")

@@ -123,7 +123,7 @@ func checkKinds(t *testing.T, dir string, want []string) {
 }
 
 func TestComparedJSONKeepsItsValues(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	columns := slices.Concat(jsonValues[:8], [][]string{slices.Concat(jsonValues...)})
 	for seed, values := range columns {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))

@@ -168,7 +168,7 @@ func (l *kmsLake) load(out, ofA, ofB string) {
 }
 
 func TestNewFilesGetTheKeyOfTheirDataset(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	const payroll = "aws:kms payroll"
 	l := newKMSLake(t)
 	writeFile(t, "c.csv", "id,pay\n7,70\n")
@@ -314,7 +314,7 @@ func (l *kmsLake) ofTenants(command string) {
 }
 
 func TestEachTenantKeepsItsKey(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	l := newKMSLake(t)
 	t.Setenv("PYICEBERG_CATALOG__PROD__URI", "sqlite:///catalog.db")
 	t.Setenv("PYICEBERG_CATALOG__PROD__WAREHOUSE", "s3://lake/tables")

@@ -42,7 +42,7 @@ func TestTextInParquetAndArrowGetsTheTypesOfCSV(t *testing.T) {
 }
 
 func TestTextThatIsNoValueOfItsTypeIsRefused(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, c := range [][2]string{{"nan", "decimal(4,2)"}, {"1.234", "decimal(4,2)"}, {"100", "decimal(4,2)"},
 		{"128", "tinyint"}, {"1.5", "bigint"}, {"1e999", "double"}, {"1,5", "double"}, {"yes", "boolean"}, {"12", "uuid"}} {
 		s := newResultScene(t)

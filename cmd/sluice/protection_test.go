@@ -267,12 +267,12 @@ func (d *protectedDataset) checkAll(t *testing.T, hazards []protectionHazard) {
 }
 
 func TestEachVerbKeepsTheAccessOnADisk(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	newProtectedDataset(t, protectedDisk(t), "parquet").checkAll(t, hazardsOnDisk)
 }
 
 func TestEachVerbKeepsTheAccessInATable(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	newProtectedDataset(t, protectedDisk(t), "delta").checkAll(t, hazardsOnDisk)
 }
 

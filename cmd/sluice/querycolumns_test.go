@@ -20,7 +20,7 @@ func inEachDivision(t *testing.T, test func(s *scene, flags string)) {
 }
 
 func TestAQueryChangesNoValueToKeepAType(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	inEachDivision(t, func(s *scene, flags string) {
 		job := queryNew("select id, zip from t") + flags
 		s.write("landing/1.csv", "id,zip\n1,80331\n")
@@ -46,7 +46,7 @@ func TestAQueryRoundsNoLongNumber(t *testing.T) {
 }
 
 func TestAQueryWidensItsFeedAndItsOutput(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	inEachDivision(t, func(s *scene, flags string) {
 		job := queryNew("select id, n * 2 as twice from t") + flags
 		s.write("landing/1.csv", "id,n\n1,2\n")
@@ -79,7 +79,7 @@ func TestAnAppendOfAQueryFollowsTheContract(t *testing.T) {
 }
 
 func TestTheFirstValuesGiveAQueryItsTypes(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	inEachDivision(t, func(s *scene, flags string) {
 		job := queryNew("select id, n, m * 2 as m, upper(note) as note, year(day) as y, qty from t") + flags
 		s.write("landing/0.csv", "id,n,m,note,day\n")
@@ -95,7 +95,7 @@ func TestTheFirstValuesGiveAQueryItsTypes(t *testing.T) {
 }
 
 func TestAnOutputThatIsNotRewrittenKeepsTheTypeOfAnEmptyFirstDay(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"delta", "arrow"} {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		job := queryNew("select id, n, m * 2 as m from t") + " --format " + format

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAQueryIsDividedOnlyAfterItHasRunOutOfMemory(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.parquet("r.parquet", "SELECT range * 7919 % 80000 AS id, range % 997 AS ms FROM range(160000)")
 	const flags = " from r group by id' --input r=r.parquet --memory-limit 256MiB --receipt receipt.json --out "

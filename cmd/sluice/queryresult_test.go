@@ -233,7 +233,7 @@ func (i *interloper) onChange(matches func(op, name string) bool) {
 
 // The query adds the sum of all rows to one of them, so it depends on a row whose key it does not write.
 func TestAQueryNeverCommitsOverAChangeThatItHasNotSeen(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	const one = "select * replace ((select sum(n) from o)::bigint as n) from o where id = 1"
 	const both = one + " union all from o where id <> 1"
 	for _, kind := range drawnKinds {

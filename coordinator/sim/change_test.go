@@ -10,7 +10,7 @@ import (
 // TestJobsThatChangeRows requires that such jobs violate no property, and that they succeed in spite of restarts, of
 // lost executors and of staged files that expire.
 func TestJobsThatChangeRows(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	for _, faults := range [][]Fault{nil, {CoordinatorCrash, LeaderChange, LogSnapshot, ExpiredFile, ExecutorLeaves,
 		ExecutorJoins}} {
 		changes, succeeded := 0, 0

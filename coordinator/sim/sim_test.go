@@ -57,7 +57,7 @@ func TestRareSituations(t *testing.T) {
 // TestSameSeedSameTrace runs seeds twice. If the traces differ, the tested code or the simulation depends on the real
 // clock, another random source or the order of a map.
 func TestSameSeedSameTrace(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for seed := uint64(1); seed <= 20/slowdown; seed++ {
 		var a, b bytes.Buffer
 		Run(seed, Options{Trace: &a})
@@ -85,7 +85,7 @@ func TestNothingIsDoneTwiceWithoutAFault(t *testing.T) {
 // TestALeaderThatChangesCostsNoOutput requires that no map output is lost when coordinators crash or the leader
 // changes, if another one leads within the grace period.
 func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	changes := 0
 	for seed := uint64(1); seed <= 100/slowdown; seed++ {
 		r := Run(seed, Options{Only: []Fault{CoordinatorCrash, LeaderChange, LogSnapshot, SlowNetwork, RepeatedReport,
@@ -191,7 +191,7 @@ func TestPassingFaultsCostNoWork(t *testing.T) {
 // TestASlowClusterKeepsItsOutputs makes all executors slow at a random time. A holder can still look slow if only its
 // requests were in progress at that time, which is seldom. It then loses all its outputs, so the test needs many runs.
 func TestASlowClusterKeepsItsOutputs(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	r := sumOf(t, 200/slowdown, Options{Only: []Fault{SlowCluster}, Executors: 4})
 	if r.Succeeded != r.Jobs || r.MapsLost > 8 {
 		t.Errorf("%d of %d jobs succeeded, %d outputs were lost: want all, and at most 8", r.Succeeded, r.Jobs, r.MapsLost)
@@ -200,7 +200,7 @@ func TestASlowClusterKeepsItsOutputs(t *testing.T) {
 
 // TestReadersFollowHoldersThatLeave requires that running attempts continue at the copies of an executor that leaves.
 func TestReadersFollowHoldersThatLeave(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	r := sumOf(t, 150/slowdown, Options{Only: []Fault{ExecutorLeaves, ExecutorJoins}, Executors: 4})
 	if r.Unread > r.MapsLost || (r.Followed == 0 && slowdown == 1) {
 		t.Errorf("%d sources were followed, %d attempts failed to read, and %d outputs were lost: "+

@@ -57,7 +57,7 @@ func TestCrashAtEveryAction(t *testing.T) { crashAtEveryAction(t, vfs.OS) }
 
 // TestCrashAtEveryActionOnMacOS has the calls with which macOS makes many directories durable.
 func TestCrashAtEveryActionOnMacOS(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	crashAtEveryAction(t, vfs.SimulatedMac(nil))
 }
 

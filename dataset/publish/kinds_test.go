@@ -132,7 +132,7 @@ func TestAnExchangeThatBecomesImpossible(t *testing.T) {
 
 // A network file system fails one call because another client has replaced a directory. The step is then repeated.
 func TestEveryStepCanBeRepeatedAfterOneError(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, inside := range []bool{false, true} {
 		for failAt := int64(0); ; failAt++ {
 			parent := memoryDir(t)

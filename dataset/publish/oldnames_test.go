@@ -33,7 +33,7 @@ func rewriteOld(t *testing.T, fsys vfs.FS, out string, inside bool) error {
 }
 
 func TestAFileKeepsItsNameAfterACrashAtEveryAction(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, inside := range []bool{false, true} {
 		for _, rerun := range []bool{false, true} {
 			root := memoryDir(t)

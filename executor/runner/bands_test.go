@@ -32,7 +32,7 @@ func (j *job) idsByPartition(t *testing.T) map[string][]int64 {
 
 // With bands every row is in the same partition, and at the same place, as without them: in memory and on scratch.
 func TestBandsKeepEachRowInItsPlace(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	files, want := typesFiles(t, 1, 4, 100, 20)
 	id := []string{"id"}
 	for name, spec := range map[string]model.JobSpec{
@@ -95,7 +95,7 @@ func TestBandsKeepEachRowInItsPlace(t *testing.T) {
 
 // More tasks than -n write, and each directory gets the files that it would get without the spread.
 func TestSpreadDirectoriesKeepTheirFiles(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	files, want := typesFiles(t, 1, 4, 100, 20)
 	id := []string{"id"}
 	for name, spec := range map[string]model.JobSpec{
@@ -190,7 +190,7 @@ func TestThePlanKnowsTheSizeOfTheMapOutputs(t *testing.T) {
 
 // Each map task has few rows of a large sorted partition, with keys from all over it.
 func TestSlicesAfterTinyMapTasksFetchLittleElse(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	in := filepath.Join(t.TempDir(), "in")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 100_000, Files: 50, Types: 3, Seed: 1}); err != nil {
 		t.Fatal(err)

@@ -92,7 +92,7 @@ func (g *nestedText) value(f arrow.Field) string {
 
 // TestNestedColumnsInBlocks compares NextColumns with Next, for nested columns of any shape.
 func TestNestedColumnsInBlocks(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for seed := range uint64(150) {
 		g := &nestedText{Rand: rand.New(rand.NewPCG(seed, 0))}
 		g.space = []string{"", " "}[g.IntN(2)]

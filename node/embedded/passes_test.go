@@ -150,7 +150,7 @@ func unequalRows(t *testing.T, rows, each, size int) string {
 }
 
 func TestFewLargeRowsTakeFewPasses(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for name, in := range map[string]string{
 		"in the sample":        unequalRows(t, 6000, 33, 20_000),
 		"missed by the sample": unequalRows(t, 120_000, 5000, 200_000),

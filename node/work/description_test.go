@@ -303,7 +303,7 @@ func TestAResumedJobDoesNotAddASecondType(t *testing.T) {
 }
 
 func TestTheDescriptionIsCommittedWithTheRows(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, bucket := range []bool{false, true} {
 		for killAt, killed := int64(0), true; killed; killAt += 3 {
 			w := newWorld(t, bucket)

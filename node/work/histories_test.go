@@ -22,7 +22,7 @@ var numHistories = flag.Int("histories", 8, "the number of seeds of TestReplacin
 // TestReplacingJobsNextToAnotherProgram runs each job that removes files while another program changes the output. A
 // job either has its whole effect or none, and no change of the other program is lost. The seed selects the output.
 func TestReplacingJobsNextToAnotherProgram(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for seed := *firstSeed; seed < *firstSeed+uint64(*numHistories); seed++ {
 		kind := outputKinds[seed%uint64(len(outputKinds))]
 		t.Run(fmt.Sprintf("%d %s", seed, kind), func(t *testing.T) { newHistory(t, kind, seed).play() })

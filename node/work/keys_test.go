@@ -168,7 +168,7 @@ func TestAKeyWithoutRowsKeepsTheFileWithTheColumns(t *testing.T) {
 // TestAKilledAppendIsRepeated kills an append at operations all over its run. The same job is submitted again, and
 // then the first one continues.
 func TestAKilledAppendIsRepeated(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	const numKills = 24
 	for _, first := range []bool{true, false} { // the first job of an output exchanges the directory
 		for _, bucket := range []bool{false, true} {

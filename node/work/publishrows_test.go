@@ -183,7 +183,7 @@ var (
 // TestRowsChangeInAllPartitionsOrInNone kills a publication at each of its operations. Sluice must find the old rows or
 // the new ones at once, and every reader must find the same after gc, or after the job has been continued.
 func TestRowsChangeInAllPartitionsOrInNone(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	deletes := func(keeps map[string][]int) handPlan { return handPlan{mode: model.ModeDelete, keeps: keeps} }
 	for _, c := range []struct {
 		name  string

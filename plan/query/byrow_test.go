@@ -84,7 +84,7 @@ var fedQueries = map[string]string{
 }
 
 func TestWhichQueriesTreatEachRowAlone(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	w := events(t)
 	for sql, want := range fedQueries {
 		t.Run(sql, func(t *testing.T) {

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """A compaction copies the compressed pages of other writers. All readers must find the same rows, and true metadata.
 
 SLUICE_TEST_SEEDS=100 runs each test with that many seeds.

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """One contract for columns: the same days go into each kind of output. `make drifting-feeds` draws more feeds."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """--remove-orphans and --expire-snapshots on tables that pyiceberg and deltalake have written."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """deltalake and pyiceberg write a table before Sluice, and read, delete and append after it.
 
 The delete matters most. It removes files that Sluice has added, by their paths. If the two programs escape a path

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """pyiceberg and Sluice share a catalog in SQLite."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """Uneven data goes through each way that writes Parquet. `make uneven` has more seeds, and adds Spark and Trino."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# sluice:part gate
+# sluice:part guards
 """Inputs on a web server of the test."""
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ type part struct {
 	// because their tests often wait. The target KIND.PART runs the tests of that kind which name the part.
 	steps []string
 	// background are targets that start after the first step, with the lowest priority. They have no deadlines, and
-	// get the processor whenever the tests wait. The last step waits for them.
+	// get the processor whenever the tests wait. The part ends when they do.
 	background string
 	// tag is the build tag with which the steps compile unit tests.
 	tag string
@@ -25,9 +25,11 @@ const (
 )
 
 var parts = []part{
-	{name: gate, subject: "make test, the linters, the main end-to-end tests, and the tests that guard data",
-		steps:      []string{"install-gate", "test", "e2e.gate unit.gate python.gate", "race-gate"},
-		background: "lint generate-check compile-race-gate"},
+	{name: gate, subject: "make test, the linters, the main end-to-end tests, and the shorter tests that guard data",
+		steps:      []string{"install-gate", "test", "e2e.gate unit.gate python.gate"},
+		background: "lint generate-check"},
+	{name: "guards", subject: "the tests that guard data and are too long for the gate",
+		steps: []string{"unit.guards e2e.guards python.guards"}},
 	{name: "slow", subject: "the slower unit tests of tasks, readers, feeds and the simulation, and the types on macOS",
 		steps: []string{"unit.slow"}},
 	{name: "e2e", subject: "the commands, in one process and on clusters",

@@ -97,15 +97,15 @@ func (r *runner) run(p part) (all []result, _ error) {
 			background = make(chan []result, 1)
 			go func() { background <- r.step(&backgroundOutput, reports, p.background, "nice", "-n", "19", "make") }()
 		}
-		if i == len(p.steps)-1 && background != nil {
-			all = append(all, <-background...)
-			r.printf("%s", &backgroundOutput)
-		}
 		command := []string{"make"}
 		if strings.Contains(targets, " ") {
 			command = append(command, sideBySide()...)
 		}
 		all = append(all, r.step(r.out, reports, targets, command...)...)
+	}
+	if background != nil {
+		all = append(all, <-background...)
+		r.printf("%s", &backgroundOutput)
 	}
 	all = slices.DeleteFunc(all, inOtherPart)
 	for i := range all {

@@ -37,7 +37,7 @@ const (
 // schema, spec and format version, between Sluice's jobs and during their commits. After each job, Sluice's reader must
 // find the rows of a model.
 //
-//sluice:part gate
+//sluice:part guards
 func TestHistories(t *testing.T) {
 	playHistories(t, "histories", *numHistories, nil)
 }

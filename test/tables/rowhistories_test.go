@@ -30,12 +30,12 @@ var (
 // TestRowHistories compares histories of deletes, upserts, appends and compactions with a model in DuckDB. With the
 // flag -artifacts, the inputs of a failed history stay, and so does a directory or a Delta table.
 //
-//sluice:part gate
+//sluice:part guards
 func TestRowHistories(t *testing.T) {
 	playRows(t, *rowOutputs, *firstSeed, *numRowHistories, (*numRowHistories+sparkShare-1)/sparkShare)
 }
 
-// TestMoreRowHistories has the seeds after those of the gate.
+// TestMoreRowHistories has the seeds after those of TestRowHistories.
 //
 //sluice:part faults
 func TestMoreRowHistories(t *testing.T) { playRows(t, outputsWithoutJava, 5, 60, 0) }
@@ -115,7 +115,7 @@ func (k *kit) configureSQLCatalog(name, warehouse string) {
 	k.env = append(k.env, prefix+"__URI="+uri, prefix+"__WAREHOUSE=file://"+warehouse)
 }
 
-// newRowKit returns a kit with the Python of the package's tests, which has DuckDB, and which the gate installs.
+// newRowKit returns a kit with the Python of the package's tests, which has DuckDB.
 func newRowKit(t *testing.T, withSpark bool) *kit {
 	t.Helper()
 	venv, err := filepath.Abs(filepath.Join("..", "..", "python", ".venv"))

@@ -332,7 +332,7 @@ func crashEverywhere(t *testing.T, newWorld func(*testing.T) *world, mode model.
 // TestReadersSeeOldOrNewWhileItIsPublished performs some steps of a publication while a reader lists the output: at
 // each request of the reader, including the one that detects a change.
 func TestReadersSeeOldOrNewWhileItIsPublished(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	old, fresh := []string{"mart/a/old.parquet", "mart/b/old.parquet"},
 		[]string{"mart/a/uuid-of-job-1.parquet", "mart/c/uuid-of-job-1.parquet"}
 	sawNew := 0

@@ -94,7 +94,7 @@ func (f *feed) expectDataFiles(want int) {
 var cleaning = table.ExpireOptions{CleanLog: true}
 
 func TestTheLogIsCleanedBeyondTheLongestRetention(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, c := range []struct {
 		properties    string
 		o             table.ExpireOptions
