@@ -193,6 +193,10 @@ func TestAShareKeepsEveryLimit(t *testing.T) {
 	if want := (Share{CPUs: 1, Memory: []memory.Limit{{Bytes: 2 * gib}}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("without Slurm: got %+v, want %+v", got, want)
 	}
+	got = shareOf([]pool{{key: "machine", cpus: 2}}, nil)
+	if want := (Share{CPUs: 2, Memory: []memory.Limit{{}}}); !reflect.DeepEqual(got, want) {
+		t.Errorf("with unknown memory: got %+v, want %+v", got, want)
+	}
 }
 
 func TestADirectoryOfTheSameNameIsNotShared(t *testing.T) {

@@ -79,5 +79,8 @@ func shareOf(pools []pool, sharers map[string]int) (s Share) {
 			s.Memory = append(s.Memory, memory.Limit{Bytes: p.memory.Bytes / int64(n), Cgroup: p.memory.Cgroup})
 		}
 	}
+	if s.Memory == nil { // the system does not tell its memory
+		s.Memory = []memory.Limit{{}}
+	}
 	return s
 }
