@@ -81,3 +81,17 @@ func TestPassesDecideAsAMapDoes(t *testing.T) {
 		})
 	}
 }
+
+func TestThePassRemovesTheFileOfALostAnswer(t *testing.T) {
+	area, space := countedArea(t, 0, true)
+	s := &store{area: area}
+	v := s.venue(t.Context(), &Options{})
+	p := v.store(space.FS()).pack(t.Context(), 0)
+	p.add(0, []byte("keys"))
+	must(p.finish())
+	written := space.Used()
+	must(0, s.clear())
+	if written == 0 || space.Used() != 0 {
+		t.Errorf("%d of %d bytes are left", space.Used(), written)
+	}
+}

@@ -51,6 +51,8 @@ type store struct {
 	used  atomic.Int64
 	// full is set once a file has found no room. No file is written from then on.
 	full atomic.Bool
+	// isShared is set once executors know the area. It can then have files of answers that were lost.
+	isShared atomic.Bool
 
 	mu       sync.Mutex // guards the following fields
 	created  []string
@@ -75,6 +77,7 @@ func (s *store) venue(ctx context.Context, o *Options) venue {
 	// An error of the area matters only if a file is needed, and is then reported.
 	if p, err := s.place(ctx); err == nil && p.Shared && utf8.ValidString(p.Dir) {
 		v.Dir = p.Dir
+		s.isShared.Store(true)
 	}
 	return v
 }
@@ -126,7 +129,7 @@ func (s *store) place(ctx context.Context) (Place, error) {
 // clear removes all files.
 func (s *store) clear() error {
 	s.full.Store(false)
-	if s.used.Swap(0) == 0 && len(s.created) == 0 {
+	if used, wasShared := s.used.Swap(0), s.isShared.Swap(false); used == 0 && !wasShared && len(s.created) == 0 {
 		return nil
 	}
 	created := s.created
