@@ -61,7 +61,8 @@ func (f *Formats) halves() func(text []byte) (float16.Num, error) {
 func isRounded(text []byte, v float64, bits int) bool {
 	// Printing is slow. A double has room for 52 bits of digits, and for the product of a narrower number.
 	if m, scale, ok := plainDigits(text); ok {
-		if (bits == 64 && m < 1<<52) || (m < 1e12 && math.Abs(math.Abs(v)*float64(powersOf10[scale])-float64(m)) < 0.5) {
+		scaled := float64(math.Abs(v) * float64(powersOf10[scale])) // the conversion keeps arm64 from fusing
+		if (bits == 64 && m < 1<<52) || (m < 1e12 && math.Abs(scaled-float64(m)) < 0.5) {
 			return false
 		}
 	}
