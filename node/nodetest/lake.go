@@ -97,7 +97,8 @@ func (l *Lake) Head(ctx context.Context, key string) (storage.Info, error) {
 }
 
 func (l *Lake) count(requests map[string]int, key string) {
-	<-time.After(l.Latency)
+	// Not time.After: in a synctest bubble, timers that are due at once can crash the race detector of Go 1.26.
+	time.Sleep(l.Latency)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	requests[key]++
