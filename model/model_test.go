@@ -109,7 +109,7 @@ func TestContentHashAdds(t *testing.T) {
 
 // With a search for each name this takes minutes.
 func TestLongListsOfNames(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	names := make([]string, 300_000)
 	for i := range names {
 		names[i] = "c" + strconv.Itoa(i)

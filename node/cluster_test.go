@@ -242,7 +242,7 @@ func TestAJobWaitsForExecutorsAsLongAsToldTo(t *testing.T) {
 }
 
 func TestAServerWhoseDiskIsLostIsReplaced(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	c := newCoordinators(t, 3)
 	for i := range 3 {
 		c.start(i)

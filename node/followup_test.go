@@ -15,7 +15,7 @@ import (
 
 // TestTheCoordinatorContinuesAFailedJob submits jobs that first fail, without a client that submits the next one.
 func TestTheCoordinatorContinuesAFailedJob(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	c := startCluster(t, 1, nil)
 	dir := t.TempDir()
 	var b strings.Builder

@@ -172,7 +172,7 @@ func numberAfter(t *testing.T, screen, text string) float64 {
 }
 
 func TestThePageFollowsAJobInPasses(t *testing.T) {
-	testpart.Only(t, "gate", "race")
+	testpart.Only(t, "guards", "race")
 	const rows = 4000
 	s := site{t: t, tokens: transport.NewTokens(token)}
 	c, page, _ := s.coordinator("")

@@ -1,4 +1,4 @@
-//sluice:part gate
+//sluice:part guards
 
 package e2e
 

@@ -160,7 +160,7 @@ func TestTheClockMayNotDropRowsOfNewFiles(t *testing.T) {
 }
 
 func TestOrdinaryQueriesOnNewFilesMayReadTheClock(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for sql, ids := range map[string][]string{
 		"select id, current_date as loaded from t join l using (id) where day > '2021-01-01'":           {"2"},
 		"select id from t join l using (id) where day > now() - interval 30 days":                       {"2"},

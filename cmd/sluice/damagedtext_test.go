@@ -25,7 +25,7 @@ func (s *scene) truncated(path string, keep func(size int) int) {
 }
 
 func TestATruncatedFileOfAnyFormatIsSkipped(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, ending := range []string{"csv.gz", "csv.zst", "ndjson.gz", "ndjson.zst", "arrow"} {
 		s := newScene(t, "", "")
 		s.truncated("in/a."+ending, func(int) int { return 3 })

@@ -38,7 +38,7 @@ func (s *scene) wantPeople(rows ...string) {
 }
 
 func TestAFeedWithDeletesIsOneJob(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, layout := range []string{"", " --partition-by city", " --format delta", " --format delta --partition-by city"} {
 		t.Run(layout, func(t *testing.T) {
 			s := newTableScene(t)
@@ -111,7 +111,7 @@ func TestAFileWithoutTheMarkHasNoDeletes(t *testing.T) {
 }
 
 func TestAFeedStopsAtAFileThatDoesNotFit(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newTableScene(t)
 	const job = "repartition zone --new --settle 0 --merge-schema" + applyFeed
 	s.write("zone/LOAD1.csv", "id,v,city\n1,1,Graz\n2,1,Linz\n")

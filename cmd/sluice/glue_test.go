@@ -382,7 +382,7 @@ func TestOnlyRegisteredPartitionsCount(t *testing.T) {
 }
 
 func TestGlueHasOtherKindsOfTables(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	runInGlue(t, map[string]func(*glueScene){
 		"Delta": func(s *glueScene) {
 			s.create("col array<string>", "", func(t *gluetest.Table) {

@@ -68,7 +68,7 @@ func checkLines(t *testing.T, path string, want []string) {
 }
 
 func TestJSONKeepsItsValues(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for seed := range uint64(4) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		lines := drawObjects(rng)

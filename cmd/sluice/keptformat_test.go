@@ -22,7 +22,7 @@ func (s *scene) wantOnlyEnding(dir, ending string) {
 }
 
 func TestAnOverwriteInPlaceKeepsTheFormat(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"csv", "ndjson", "arrow"} {
 		s := newTableScene(t)
 		s.write("a.csv", "id,k,v\n1,a,x\n2,b,y\n")

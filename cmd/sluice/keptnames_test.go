@@ -10,7 +10,7 @@ import (
 )
 
 func TestAnOverwriteInPlaceKeepsNamesThatAreData(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, dir := range []string{"d", "d/k=1"} {
 		s := newScene(t, "", "")
 		s.namedFiles(dir, "ACME 600519.snappy part-0 part-1")
@@ -44,7 +44,7 @@ func TestAnObjectThatIsKeptApartKeepsItsWords(t *testing.T) {
 }
 
 func TestNoJobMixesNamesThatAreData(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, job := range []string{
 		"repartition d --out d --mode overwrite --sort-within id",
 		`query "from d" --input d=d --out d --mode overwrite`,
@@ -108,7 +108,7 @@ func TestARefusalOfNamesIsStatedOnce(t *testing.T) {
 }
 
 func TestOneOddFileStaysApartFromASortAndANewType(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.write("half.csv", "id,k\n0.5,1\n1.5,2\n")
 	for i, job := range []string{

@@ -207,7 +207,7 @@ func TestNewFilesGetTheKeyOfTheirDataset(t *testing.T) {
 }
 
 func TestOtherKMSKeysAreNamed(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	l := newKMSLake(t)
 	l.configure("aws:kms usual", "")
 	for i, c := range []struct{ a, b, want, says string }{
@@ -226,7 +226,7 @@ func TestOtherKMSKeysAreNamed(t *testing.T) {
 }
 
 func TestVariablesSatisfyAPolicyOnEncryption(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	l := newKMSLake(t)
 	l.load("s3://lake/t", "aws:kms old", "aws:kms old")
 	l.configure("AES256", "aws:kms new")
@@ -251,7 +251,7 @@ func TestVariablesSatisfyAPolicyOnEncryption(t *testing.T) {
 }
 
 func TestTheKMSKeyOfATableComesFirst(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	const catalog, table = "PYICEBERG_CATALOG__PROD__", " --catalog prod"
 	l := newKMSLake(t)
 	t.Setenv(catalog+"URI", "sqlite:///catalog.db")
@@ -369,7 +369,7 @@ func (l *kmsLake) refuses(command string) {
 }
 
 func TestOnlyAJobThatMixesTwoKeysNeedsAStatedOne(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	l := newKMSLake(t)
 	l.load("s3://lake/t", "aws:kms old", "aws:kms new")
 	const mixes = "repartition s3://lake/t -n 1 --mode overwrite --out s3://lake/t"
@@ -383,7 +383,7 @@ func TestOnlyAJobThatMixesTwoKeysNeedsAStatedOne(t *testing.T) {
 }
 
 func TestANewPartitionNamesAKeyThatIsNotTheDefault(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	l := newKMSLake(t)
 	l.configure("aws:kms usual", "")
 	for key, isNoted := range map[string]bool{"old": true, "usual": false} {

@@ -56,7 +56,7 @@ const lateQuery = `query "select upper(o) as Op, k + 1 as id, n * 2 as v, city f
 const lateHeader = "o,k,n,city\n"
 
 func TestALateFileOfAQueryBringsNoDeletedRowBack(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, options := range []string{"", " --format delta"} {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		s.write("zone/1.csv", lateHeader+"i,0,1,Graz\ni,1,1,Linz\ni,2,1,Enns\ni,3,1,Ried\n")

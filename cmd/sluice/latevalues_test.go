@@ -16,7 +16,7 @@ func afterSample(line string) (string, int) {
 }
 
 func TestAPolicyAppliesOnlyToBadRecords(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	pad := strings.Repeat("x", 2000)
 	objects, numObjects := afterSample(`{"n":1,"o":{"a":1},"pad":"` + pad + "\"}\n")
 	objects += `{"n":2,"pad":"cut` + "\n" + `{"n":"many"}` + "\n" + `{"o":{"a":"many"}}` + "\n" +

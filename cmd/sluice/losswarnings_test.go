@@ -22,7 +22,7 @@ func (s *scene) wantWarning(line, pattern string, want bool) {
 }
 
 func TestAnOverwriteWarnsBelowATenthOfAllRows(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, out := range []string{"mart", "mart --partition-by day", "mart --format csv", "mart --format delta",
 		"one.parquet --single-file"} {
 		s := newScene(t, "", "")

@@ -13,7 +13,7 @@ var feedsOfZone = []string{
 }
 
 func TestDocumentsAndChecksumsAreNoRows(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, job := range feedsOfZone {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		job += " --out mart --new --settle 0s"
@@ -40,7 +40,7 @@ func TestAnOverwriteInPlaceKeepsTheReadme(t *testing.T) {
 }
 
 func TestASnapshotWithAnEmptyListHasNoRows(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, job := range feedsOfZone {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		job += " --out mart --new --settle 0s"
@@ -61,7 +61,7 @@ func TestASnapshotWithAnEmptyListHasNoRows(t *testing.T) {
 }
 
 func TestJSONGetsNewColumnsFromJSON(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, job := range []string{"repartition zone", "query 'from t' --input t=zone"} {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		job += " --out mart --format ndjson --new --settle 0s"

@@ -18,7 +18,7 @@ func (s *scene) twoExports() {
 }
 
 func TestAnOverwriteReplacesTheFilesThatFitThePattern(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newSettingsScene(t, 1)
 	s.twoExports()
 	s.must("repartition monday.csv" + splitByLand)

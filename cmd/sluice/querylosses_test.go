@@ -10,7 +10,7 @@ import (
 const upsertOfFeed = " --mode upsert --unique-by id --newest-by ver"
 
 func TestAFedUpsertErasesNoColumnThatAFileLacks(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, c := range []struct{ ending, sql, first, second string }{
 		{"csv", "from t", "id,ver,city\n1,1,Graz\n", "id,ver,town\n1,2,Linz\n"},
 		{"csv", "select id, ver, city from t", "id,ver,city\n1,1,Graz\n", "id,ver\n1,2\n"},

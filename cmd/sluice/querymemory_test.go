@@ -26,7 +26,7 @@ func TestAQueryIsDividedOnlyAfterItHasRunOutOfMemory(t *testing.T) {
 }
 
 func TestTasksThatFillFilesWriteThemWithoutAShuffle(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	for _, name := range []string{"in/a.parquet", "in/b.parquet"} {
 		s.parquet(name, "SELECT range AS id, md5(range::VARCHAR) || repeat('x', 8) AS text FROM range(150000)")

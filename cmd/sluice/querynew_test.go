@@ -200,7 +200,7 @@ func TestFilesThatAQueryCannotReadAreSetAside(t *testing.T) {
 }
 
 func TestAValueThatDoesNotFitGetsAdviceForAQuery(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"parquet", "delta"} {
 		s := newScene(t, "", duckdbtest.Program(t).Path)
 		job := queryNew("from t") + " --format " + format
@@ -254,7 +254,7 @@ func TestTwoFeedsWithOtherColumnsShareAnOutput(t *testing.T) {
 }
 
 func TestOtherJobsDoNotLoadTheZoneOfAQueryTwice(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"parquet", "delta"} {
 		s := newQueryScene(t)
 		plain := "query 'select id, shop from t' --input t=landing --out mart --partition-by shop --format " + format

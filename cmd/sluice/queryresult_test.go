@@ -48,7 +48,7 @@ func (s *scene) wantNoStagedResult() {
 }
 
 func TestOnlyDifferentRowsTieForAKey(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newResultScene(t)
 	s.write("t.csv", "id,v,seq,op,text\n1,1,1,u,x\n1,1,2,u,y\n1,1,3,u,x\n2,1,4,u,a\n2,1,5,u,b\n2,2,6,u,c\n"+
 		"3,1,7,d,p\n3,1,8,d,q\n4,1,9,d,r\n4,1,10,u,r\n")
@@ -160,7 +160,7 @@ func TestAQueryThatOverwritesItsInputKeepsWhatTheDatasetRemembers(t *testing.T) 
 }
 
 func TestAStagedResultKeepsKeysAndWidens(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newResultScene(t)
 	const once = `query "from o" --input o=a.csv --out keyed --mode append --key monday --select id,n`
 	s.must(once)

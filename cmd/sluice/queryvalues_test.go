@@ -56,7 +56,7 @@ func TestAQueryReadsStoredTextAsText(t *testing.T) {
 }
 
 func TestAQueryOrdersNumbersThatItsOutputStoresAsText(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.write("first.csv", "id,price\n1,call\n")
 	s.write("second.csv", "id,price\n2,9.50\n3,100.10\n")

@@ -39,7 +39,7 @@ func inEachOutput(t *testing.T, test func(o anyOutput)) {
 const lacksPartitionColumn = "lacks the partition column"
 
 func TestARerunRemovesOnlyTheDuplicatesOfItsInput(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	inEachOutput(t, func(o anyOutput) {
 		o.write("old.csv", "id,ts,type\n1,2024-01-09,a\n1,2024-01-09,a\n2,2024-01-09,b\n3,2024-01-09,c\n")
 		o.must("repartition old.csv --partition-by type" + o.to)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTextGivesNoValueASecondDirectory(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, c := range []struct{ stored, given, typ string }{
 		{"True", "true", "boolean"}, {"01", "1", "bigint"}, {"1.50", "1.5", "decimal(38,2)"},
 	} {

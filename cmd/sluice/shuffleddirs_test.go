@@ -38,7 +38,7 @@ func (s *scene) orders(dir string) []string {
 }
 
 func TestTheOrderOfADirectoryDependsOnlyOnTheSeedAndTheInput(t *testing.T) {
-	testpart.Only(t, "gate", "race")
+	testpart.Only(t, "guards", "race")
 	s := newTrainingScene(t)
 	const job = " --partition-by split --shuffle-rows 7 "
 	s.must("repartition in" + job + "-n 3 --out want")

@@ -242,7 +242,7 @@ func TestADeleteWithoutAPartOfItsKeyMustFindARow(t *testing.T) {
 }
 
 func TestAMarkThatNoFileHasEverHadIsRefused(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, options := range []string{"", "--format delta", "--new --settle 0s"} {
 		s := newScene(t, "", "")
 		night := 0

@@ -56,7 +56,7 @@ func (s *scene) isShredded(dir string) bool {
 }
 
 func TestVariantsKeepTheirValues(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	for i, shredding := range shreddings {
 		name := fmt.Sprintf("/%d.parquet", i)

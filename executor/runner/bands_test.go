@@ -149,7 +149,7 @@ func TestSmallPartitionsOfABandAreJoined(t *testing.T) {
 }
 
 func TestThePlanKnowsTheSizeOfTheMapOutputs(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	in := filepath.Join(t.TempDir(), "in")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 20_000, Files: 2, Types: 20, Seed: 1}); err != nil {
 		t.Fatal(err)

@@ -104,7 +104,7 @@ func TestFusedAndStagedGiveTheSameRows(t *testing.T) {
 }
 
 func TestFusedOutputDoesNotDependOnThreads(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	files, _ := typesFiles(t, 3, 8, 500, 12)
 	for _, p := range []model.Partitioning{byValue, byHash} {
 		spills := map[int64]int{}

@@ -14,7 +14,7 @@ import (
 
 // A shuffle in two levels writes the rows of any other shuffle, whichever values the plan gives pages of their own.
 func TestTwoLevelsKeepTheRows(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, seed := range []uint64{0, 1, 2, 3} {
 		files, want := typesFiles(t, seed, 4, 80, 20)
 		one := newJob(t, files, 2, byValue)

@@ -327,7 +327,7 @@ func writeTexts(t *testing.T, columns int) string {
 }
 
 func TestRewriteOfRowGroupsThatExceedTheMemory(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, columns := range []int{4, 1} {
 		old := writeTexts(t, columns)
 		j := newRewrite(t, old)

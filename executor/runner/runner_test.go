@@ -133,7 +133,7 @@ func TestAnySizesGiveTheSameRows(t *testing.T) {
 }
 
 func TestOutputDoesNotDependOnThreads(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	files, _ := typesFiles(t, 3, 8, 500, 12)
 	for _, p := range []model.Partitioning{byValue, byHash} {
 		for _, memory := range []int64{250_000, 400_000, 650_000} { // several seals
@@ -178,7 +178,7 @@ func sameFiles(t *testing.T, a, b string) {
 }
 
 func TestManyValuesInASmallBudget(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	const values = 20_000
 	schema := arrow.NewSchema([]arrow.Field{
 		{Name: "kind", Type: arrow.BinaryTypes.String}, {Name: "n", Type: arrow.PrimitiveTypes.Int64},

@@ -217,7 +217,7 @@ func (j *job) checkPlan(t testing.TB, planned []layout.Directory) {
 
 // TestFilesHaveTheirSize runs jobs with random datasets. `make sweep` runs 300 of them, with the targets of real jobs.
 func TestFilesHaveTheirSize(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	first := 64
 	sets := 3
 	of := small

@@ -42,7 +42,7 @@ func frequentKeyFiles(t *testing.T, frequent func(*rand.Rand) any) (paths []stri
 
 // Slices share the rows of one key, also if each of them reads other attempts of the map tasks.
 func TestSlicesShareAFrequentKey(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	const target = 1 << 20
 	for name, c := range map[string]struct {
 		frequent func(*rand.Rand) any

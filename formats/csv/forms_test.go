@@ -227,7 +227,7 @@ func TestLaterFilesAreReadLikeEarlierOnes(t *testing.T) {
 
 // TestJobsGiveTheValuesOfOneJob reads each sequence of three files in three jobs and in one.
 func TestJobsGiveTheValuesOfOneJob(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, texts := range [][]string{
 		{semi("1,5"), semi("2.5"), semi("1.500"), tabs("1.500"), semi("1,500"), semi("80"), semi("NA")},
 		{semi("13/04/2024"), semi("04/13/2024"), semi("03/04/2024"), semi("2024-04-03"), semi("NA")},

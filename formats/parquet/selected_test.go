@@ -76,7 +76,7 @@ func checkSelections(t *testing.T, seed uint64, file []byte) {
 }
 
 func TestSelectedRowsEqualThoseOfAllRows(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	codecs := []compress.Compression{compress.Codecs.Uncompressed, compress.Codecs.Snappy, compress.Codecs.Zstd}
 	for seed := range uint64(36) {
 		checkSelections(t, seed, makeFile(t, seed, []int{900}, codecs[seed%3], seed%2 == 0, 64<<(seed%7), seed%4 < 2).bytes)

@@ -18,7 +18,7 @@ import (
 )
 
 func TestALargeMachineWritesTheFilesOfAPartitionSideBySide(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	const target = 4 << 20
 	in := filepath.Join(t.TempDir(), "landing")
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 60_000, Files: 60, Types: 20, Seed: 1}); err != nil {

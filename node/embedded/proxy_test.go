@@ -68,7 +68,7 @@ func behindAProxy(t *testing.T, step, answers int) {
 }
 
 func TestAJobOutlastsThe404OfAProxy(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	behindAProxy(t, 23, 2)
 }
 

@@ -261,7 +261,7 @@ func checkUnchangedTables(t *testing.T, n int) {
 }
 
 func TestAnUnchangedTableBecomesDueWithTime(t *testing.T) {
-	testpart.Only(t, "gate")
+	testpart.Only(t, "guards")
 	for _, format := range []string{"iceberg", "delta"} {
 		l := newLake(t, 60)
 		k := l.keeper(keep.Options{Targets: []string{outputs[format]}, Job: model.JobSpec{ExpireSnapshots: "7d"}}, time.Hour)

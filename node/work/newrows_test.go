@@ -134,7 +134,7 @@ func TestJobsWithNewOvertakeEachOther(t *testing.T) {
 }
 
 func TestKilledJobsAddNewFilesToATableOnce(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	inTables(t, func(w *tableWorld) {
 		id := -1
 		for _, step := range []commit.Step{commit.Commit, commit.Record, commit.Finish} { // the first job creates it

@@ -263,7 +263,7 @@ func (s *setup) merger(fsys vfs.FS, dir string, memory int64, pieceRows int, o b
 // TestMergedRowsAreSorted merges random pieces, in memory and through files. It expects every row once, and the same
 // order for any memory limit.
 func TestMergedRowsAreSorted(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))

@@ -112,7 +112,7 @@ func appendText(t *testing.T, w *Writer, pieces []Piece) {
 
 // TestTextIsTheSameWithAnyThreadsAndMemory has a piece of two windows, small pieces, and a block that is declined.
 func TestTextIsTheSameWithAnyThreadsAndMemory(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	text := func(row int) (value, field string) {
 		switch {
 		case row == 50_000:

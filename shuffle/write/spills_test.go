@@ -11,7 +11,7 @@ import (
 
 // The number of spilled pieces grows with the input, and their memory must not.
 func TestFewSpilledPiecesAreInMemory(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	j := landing(t, 60_000, 8, 40)
 	j.RunRows = 1_000
 	j.MemoryBytes = 2 << 20

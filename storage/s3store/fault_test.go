@@ -152,7 +152,7 @@ func (w *world) job() error {
 
 // TestEveryRequestSurvivesOneFault plays each passing fault once for each kind of request.
 func TestEveryRequestSurvivesOneFault(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	w := newWorld(t, nil)
 	patient := w.out
 	// On a busy machine, other requests exceed this deadline too, and need more tries.

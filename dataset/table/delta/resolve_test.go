@@ -18,7 +18,7 @@ import (
 
 // TestACrashAtEachStep ends a commit with a checkpoint at each operation. Another process continues or resolves it.
 func TestACrashAtEachStep(t *testing.T) {
-	testpart.Only(t, "gate", "race", "platforms")
+	testpart.Only(t, "guards", "race", "platforms")
 	for _, continued := range []bool{false, true} {
 		for step, fired := int64(0), true; fired; step++ {
 			f := newFixture(t, plainProtocol, plainMetadata(`"delta.checkpointInterval":"1"`), addOf("a"), addOf("b"))

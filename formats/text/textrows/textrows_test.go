@@ -56,7 +56,7 @@ func cellByCell(f model.Format, lane *arrowlane.Schema, o formats.Options, rows 
 }
 
 func TestColumnsArePrintedAsCellByCell(t *testing.T) {
-	testpart.Only(t, "gate", "platforms")
+	testpart.Only(t, "guards", "platforms")
 	var printed, refused int
 	for seed := range uint64(1500) {
 		g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), wild: seed%3 == 0, kinds: map[schema.Node]kind{}}
