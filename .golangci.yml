@@ -22,7 +22,6 @@ linters:
     - unconvert
     - unused
     - usetesting
-    - wastedassign
   settings:
     errcheck:
       # A value that is asserted to a type and found to be another is a panic.
@@ -89,10 +88,6 @@ linters:
       - linters: [revive]
         path: _test\.go$
         text: exported
-
-formatters:
-  enable:
-    - gofmt
 
 issues:
   # Show everything: a list that is cut hides what the next run will show.

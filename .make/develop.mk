@@ -33,11 +33,13 @@ lint: tool-golangci-lint tool-buf lint-python docs ## Check formatting, vet, gol
 	cd test && CGO_ENABLED=1 $(LINTER) run ./...
 	$(BIN)/buf lint
 
+MYPY := PYTHONPATH=$(CURDIR)/$(SPARK_TYPES) .venv/bin/mypy
+
 .PHONY: lint-python
-lint-python: python/.venv/.spark python/.venv/.docs
-	cd python && .venv/bin/ruff check --config pyproject.toml . ../bench ../test ../.make && .venv/bin/ruff format --config pyproject.toml --check . && .venv/bin/mypy
-	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench ../.make/site_hooks.py
-	cd python && MYPYPATH=src:tests .venv/bin/mypy --no-warn-return-any tests/uneven tests/regression tests/drifting
+lint-python: $(SPARK_TYPES)/.installed python/.venv/.docs
+	cd python && .venv/bin/ruff check --config pyproject.toml . ../bench ../test ../.make && .venv/bin/ruff format --config pyproject.toml --check . && $(MYPY)
+	cd python && MYPYPATH=src $(MYPY) --no-warn-return-any ../bench ../.make/site_hooks.py
+	cd python && MYPYPATH=src:tests $(MYPY) --no-warn-return-any tests/uneven tests/regression tests/drifting
 
 .PHONY: time-zones
 time-zones: ## Renew the time zones in the binary (internal/timezone) from the newest tzdata on PyPI

@@ -17,7 +17,7 @@ release-check: tool-parts ## Run all other tests, for hours, or one PART=NAME, m
 .PHONY: install-gate
 install-gate: check-python modules
 	@$(MAKE) --keep-going test-modules tool-buf tool-duckdb tool-golangci-lint \
-	  python/.venv/.spark python/.venv/.tables python/.venv/.docs & \
+	  $(SPARK_TYPES)/.installed python/.venv/.tables python/.venv/.docs & \
 	  status=0; $(MAKE) build tool-versitygw tool-gotestsum || status=$$?; wait; exit $$status
 
 # system-NAME installs a package of the system, if its program is missing.

@@ -56,6 +56,14 @@ python/.venv/.spark python/.venv/.tables python/.venv/.docs: python/.venv/.%: py
 	@$(PIP) install --no-compile -r $<
 	@touch $@
 
+# The type checker needs only the Python files of Spark. Its client has them in 2 MB, and pyspark in over 400. The two
+# packages have the same files, so the client has a directory of its own.
+SPARK_TYPES := python/.venv/spark-types
+$(SPARK_TYPES)/.installed: python/requirements-spark.txt python/.venv/.installed
+	@echo 'installing the types of Spark into $(@D)'
+	@rm -rf $(@D) && $(PIP) install --no-compile --no-deps --target $(@D) $$(sed -n 's/^pyspark==/pyspark-client==/p' $<)
+	@touch $@
+
 %/node_modules/.installed: %/package-lock.json
 	@echo 'installing $< into $(@D)'
 	@cd $* && npm ci --silent --ignore-scripts --no-audit --no-fund
