@@ -22,6 +22,7 @@ linters:
     - unconvert
     - unused
     - usetesting
+    - wastedassign
   settings:
     errcheck:
       # A value that is asserted to a type and found to be another is a panic.
