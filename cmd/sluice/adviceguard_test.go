@@ -69,6 +69,7 @@ var followedElsewhere = map[string]string{
 	"for example with sluice query":            "TestAzure",
 	"first convert the old ones with":          "TestGlueHasTheStoredTypes",
 	"which adds _1 to the second name":         "TestFieldsThatDifferInCaseCanBecomeJSON",
+	"plan/query/stages/numbered.go":            "TestAQueryNeverTakesAColumnForOneInAnotherCase",
 	"sluice convert  NEW ":                     "an upsert into a single file",
 	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
 }

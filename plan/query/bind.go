@@ -26,7 +26,7 @@ func (a *analysis) bind() error {
 		return a.notOneSelect(err)
 	}
 	a.unchanged.ordered = a.tree.mayOrder()
-	a.unchanged.named = referenceNames(a.tree.query)
+	a.unchanged.named, a.unchanged.spelled = referenceNames(a.tree.query), spelledPaths(a.tree.query)
 	a.final = &final{}
 	a.unchanged.boundText = plainJSON(row.Plan)
 	a.unchanged.bound, err = parsePlan(a.unchanged.boundText, a.sql)

@@ -13,7 +13,8 @@ import (
 func (a *analysis) division() (*Division, error) {
 	tables := a.findTables()
 	d := &Division{Query: a.sql, Ordered: a.unchanged.ordered, Result: a.unchanged.result, Note: a.note,
-		Named: a.unchanged.named, KeepsRows: a.unchanged.bound.onlyProjects(), bound: a.unchanged.bound}
+		Named: a.unchanged.named, Spelled: a.unchanged.spelled, KeepsRows: a.unchanged.bound.onlyProjects(),
+		bound: a.unchanged.bound}
 	d.Origins = originsOf(a.unchanged.bound, len(d.Result), false)
 	d.Sources = originsOf(a.unchanged.bound, len(d.Result), true)
 	d.traceCopies()

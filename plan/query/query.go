@@ -103,6 +103,9 @@ type Division struct {
 	Renamed []Renamed
 	// Named has the lower-case names with which the query refers to columns. A * names none.
 	Named map[string]bool
+	// Spelled has its references to columns and fields as it spells them, such as {"e", "City"}. That to a field of an
+	// expression begins with "".
+	Spelled [][]string
 	// Origins has an element for each column of Result; it is nil if DuckDB's plan does not show them.
 	Origins []Origins
 	// Sources are like Origins, but include the arguments of the functions that compute a column.
@@ -247,6 +250,7 @@ type boundQuery struct {
 	bound     *operator       // the same; nil if it cannot be read
 	collated  bool            // the query or one of its tables has a collation
 	named     map[string]bool // see Division.Named
+	spelled   [][]string      // see Division.Spelled
 	ordered   bool            // the query may define an order of its result
 }
 

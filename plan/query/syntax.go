@@ -41,6 +41,12 @@ func referenceNames(q queryNode) map[string]bool {
 	return names
 }
 
+// spelledPaths returns Division.Spelled.
+func spelledPaths(q queryNode) (paths [][]string) {
+	walk(q, func(e expr) { paths = append(paths, e.spelledPaths()...) })
+	return paths
+}
+
 // allCommonTables returns the common table expressions of a query and of the queries in it.
 func allCommonTables(q queryNode) []commonTable {
 	var list []commonTable

@@ -50,6 +50,16 @@ func valuesAt(o object, key string) []any {
 	return list
 }
 
+// textsIn returns those of some values that are texts.
+func textsIn(values []any) (texts []string) {
+	for _, v := range values {
+		if text, ok := v.(string); ok {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
 // listAt returns the objects of a list. The slice is a copy, and the objects are not.
 func listAt[T ~object](o object, key string) []T {
 	var list []T
@@ -534,15 +544,38 @@ func (e expr) isPlainStar() bool { return e.isStar() && e["columns"] != true && 
 // starTable returns the name before the point in a *, or "".
 func (e expr) starTable() string { return textAt(e, "relation_name") }
 
+// spelledPaths returns the elements of Division.Spelled that an object of a tree has itself.
+func (e expr) spelledPaths() (paths [][]string) {
+	if path := textsIn(valuesAt(e, "column_names")); len(path) > 0 {
+		return [][]string{path}
+	}
+	switch operands, arguments := e.operands(), e.arguments(); {
+	case len(operands) == 2 && (e.kind() == "ARRAY_EXTRACT" || e.kind() == "STRUCT_EXTRACT"):
+		return [][]string{{"", operands[1].literal().text()}}
+	case len(arguments) == 2 && (e.function() == "array_extract" || e.function() == "struct_extract"):
+		return [][]string{{"", arguments[1].value().literal().text()}}
+	}
+	// "groups" are those of a PIVOT.
+	for _, name := range textsIn(slices.Concat(e.changedByStar(), valuesAt(e, "using_columns"), valuesAt(e, "groups"))) {
+		paths = append(paths, []string{name})
+	}
+	return paths
+}
+
 // starChanges reports whether the EXCLUDE, REPLACE or RENAME of a * names a column.
 func (e expr) starChanges(column string) bool {
+	return slices.ContainsFunc(textsIn(e.changedByStar()), func(name string) bool { return strings.EqualFold(name, column) })
+}
+
+// changedByStar returns values whose texts are the names of all such columns.
+func (e expr) changedByStar() []any {
 	names := slices.Clone(valuesAt(e, "exclude_list"))
 	for _, key := range []string{"replace_list", "rename_list", "qualified_exclude_list"} {
 		for _, entry := range listAt[object](e, key) {
 			names = append(names, entry["key"], entry["column"], objectAt(entry, "key")["column"])
 		}
 	}
-	return slices.ContainsFunc(names, func(name any) bool { return strings.EqualFold(fmt.Sprint(name), column) })
+	return names
 }
 
 // excludeFromStar adds a column to the EXCLUDE of a *, and replaceInStar one to its REPLACE.

@@ -254,6 +254,7 @@ func (j *Queries) fitResult(ctx context.Context) error {
 		j.Result.Job.Compression = codecOf(&result.Job, j.inputs)
 		j.noteMeanings(columns)
 		j.noteValueless(last)
+		return j.checkNumberedFields(last)
 	}
 	return nil
 }
@@ -428,7 +429,7 @@ func (s *step) table() query.Table {
 func (j *Queries) divide(ctx context.Context, s *step) error {
 	then := func(d *query.Division, run func(string) error) (err error) {
 		s.division = d
-		if err := j.checkByRow(s); err != nil {
+		if err := cmp.Or(j.checkCase(s), j.checkByRow(s)); err != nil {
 			return err
 		}
 		if d.Note != "" {

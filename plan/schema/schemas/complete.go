@@ -207,7 +207,7 @@ func (c *completion) unifyColumns() error {
 
 // noteCase adds a note if the output has two columns whose names differ only in case.
 func (c *completion) noteCase() {
-	if a, b, found := unify.SameButCase(c.out.Columns.Root(), ""); found {
+	if a, b, found := unify.SameButCase(c.out.Columns.Root(), ""); found && c.Purpose != ForQuery {
 		c.note(model.CodeReaderLimit,
 			"columns %q and %q differ only in case: Spark reads such files only with spark.sql.caseSensitive=true",
 			a, b)
