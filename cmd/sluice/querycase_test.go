@@ -11,8 +11,9 @@ func TestAQueryNeverTakesAColumnForOneInAnotherCase(t *testing.T) {
 	inEachTask(t, func(s *scene, flags string) {
 		s.write("x.jsonl", `{"id":1,"t":7,"T":1700,"k":{"T":5}}`+"\n")
 		s.write("x.csv", "id,t,T\n1,7,1700\n")
+		s.write("l.csv", "T,name\n7,a\n")
 		s.must("convert x.jsonl x.parquet")
-		const renames = "--select '*, t as NAME, T as OTHER'"
+		const renames = "--select '*, t as t_0, T as T_1'"
 		for _, file := range []string{"x.jsonl", "x.csv", "x.parquet"} {
 			rest := "--input x=" + file + flags
 			for _, sql := range []string{"select T from x", "select x.T from x", "select id from x where T > 100", "from x",
@@ -24,9 +25,11 @@ func TestAQueryNeverTakesAColumnForOneInAnotherCase(t *testing.T) {
 			s.wantAnswer("select count(*) from x", rest, "1")
 			s.wantAnswer("select t from x where id = 1 and 'T' = 'T'", rest, "7")
 			s.wantAnswer("select T.t from x T", rest, "7")
+			s.wantAnswer("select name from x join l y on x.t = y.T", rest+" --input l=l.csv", "a")
+			s.refused(`query "select name from x y join l on y.T = l.T" --input l=l.csv `+rest, exitUsage, renames)
 			s.wantAnswer("select id as T from x order by T", rest, "1")
 			s.must("repartition " + file + " --out renamed --mode overwrite " + renames)
-			s.wantAnswer("select NAME, OTHER from x", "--input x=renamed"+flags, "7,1700")
+			s.wantAnswer("select t_0, T_1 from x", "--input x=renamed"+flags, "7,1700")
 		}
 		s.wantAnswer("select t, k.T, k['T'] from x", "--input x=x.parquet"+flags, "7,5,5")
 		s.refused(`query "select T from x" --input x=x.parquet --out o --new --settle 0s`+flags, exitUsage, renames)
@@ -41,12 +44,14 @@ func TestAQueryNeverTakesAFieldForOneInAnotherCase(t *testing.T) {
 		for _, file := range []string{"x.jsonl", "x.parquet"} {
 			rest := "--input x=" + file + flags
 			for _, sql := range []string{"select k.T from x", "select k['T'] from x", "select (k).T from x", "select k.t_1 from x",
-				"select struct_extract(k, 'T') from x", "select y.T from (select unnest(k) from x) y"} {
+				"select struct_extract(k, 'T') from x", "select y.T from (select unnest(k) from x) y",
+				"select k->>'T' from x", "select k->'T' from x", "select json_extract(k, '$.T') from x"} {
 				s.refused(`query "`+sql+`" `+rest, exitUsage, "write t for the first, and T_1 for the second")
 			}
 			s.refused(`query "select l[1].V from x" `+rest, exitUsage, "and V_1 for the second")
 			s.refused(`query "select l[1].v_1 from x" `+rest, exitUsage, "cannot tell apart")
 			s.wantAnswer("select T, k.t, k.T_1 from x", rest, "3,7,1700")
+			s.wantAnswer("select k->>'t' a, k->>'T_1' b from x", rest, "7,1700")
 			s.wantAnswer("select l[1].v, l[1].V_1, l[1].v_1_1 from x", rest, "1,2,3")
 		}
 	})
@@ -66,7 +71,21 @@ func TestFieldsInAnotherCaseKeepTheirPlacesInAnAppend(t *testing.T) {
 			s.must("query 'from x' --input x=3.jsonl" + rest)
 			s.wantAnswer("select k.t, k.T_1 from o order by id", "--input o="+out, "1,10", "2,20", "3,30")
 		}
+		s.must("repartition 1.jsonl --out both")
+		s.refused("query 'from x' --input x=3.jsonl --out both --mode append --merge-schema"+flags, exitUsage, "without a query")
+		s.must("repartition 3.jsonl --out both --mode append")
 		s.must("query 'select k.* from x' --input x=1.jsonl --out flat" + flags)
 		s.refused("query 'select k.* from x' --input x=2.jsonl --out flat --mode append"+flags, exitUsage, "with t_1 as t")
+	})
+}
+
+func TestAQueryRefusesAThirdSpelling(t *testing.T) {
+	testpart.Only(t, "e2e")
+	inEachTask(t, func(s *scene, flags string) {
+		s.write("both.csv", "userId,userID\na,b\n")
+		s.write("one.csv", "userId,n\na,1\n")
+		s.refused("query 'select userid from x' --input x=both.csv"+flags, exitUsage, "cannot tell apart")
+		s.wantAnswer("select userId from x", "--input x=both.csv"+flags, "a")
+		s.wantAnswer("select USERID from x", "--input x=one.csv"+flags, "a")
 	})
 }

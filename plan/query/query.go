@@ -103,8 +103,8 @@ type Division struct {
 	Renamed []Renamed
 	// Named has the lower-case names with which the query refers to columns. A * names none.
 	Named map[string]bool
-	// Spelled has its references to columns and fields as it spells them, such as {"e", "City"}. That to a field of an
-	// expression begins with "".
+	// Spelled has its references to columns and fields as it spells them, such as {"events", "City"}. A table has its
+	// own name in lower case, not its alias. A reference to a field of an expression begins with "".
 	Spelled [][]string
 	// Origins has an element for each column of Result; it is nil if DuckDB's plan does not show them.
 	Origins []Origins

@@ -1,8 +1,11 @@
 package query
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // tableNames returns the lower-case names of all tables that a query reads. Some can be those of common table
@@ -43,7 +46,19 @@ func referenceNames(q queryNode) map[string]bool {
 
 // spelledPaths returns Division.Spelled.
 func spelledPaths(q queryNode) (paths [][]string) {
+	tables := map[string][]string{} // by alias; a subquery has the name ""
+	walk(q, func(t tableRef) {
+		if name, isTable := t.lowerName(); isTable || t.subquery() != nil {
+			alias := strings.ToLower(cmp.Or(t.alias(), name))
+			tables[alias] = lists.AppendNew(tables[alias], name)
+		}
+	})
 	walk(q, func(e expr) { paths = append(paths, e.spelledPaths()...) })
+	for _, path := range paths {
+		if names := tables[strings.ToLower(path[0])]; len(path) > 1 && len(names) == 1 {
+			path[0] = cmp.Or(names[0], path[0])
+		}
+	}
 	return paths
 }
 

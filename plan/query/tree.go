@@ -555,11 +555,28 @@ func (e expr) spelledPaths() (paths [][]string) {
 	case len(arguments) == 2 && (e.function() == "array_extract" || e.function() == "struct_extract"):
 		return [][]string{{"", arguments[1].value().literal().text()}}
 	}
+	if path := e.jsonPath(); path != "" {
+		isMark := func(r rune) bool { return strings.ContainsRune(`$./[]"`, r) }
+		return [][]string{append([]string{""}, strings.FieldsFunc(path, isMark)...)}
+	}
 	// "groups" are those of a PIVOT.
 	for _, name := range textsIn(slices.Concat(e.changedByStar(), valuesAt(e, "using_columns"), valuesAt(e, "groups"))) {
 		paths = append(paths, []string{name})
 	}
 	return paths
+}
+
+// jsonPath returns the constant path with which an expression takes a part of JSON, which may be a struct; "" if it does
+// not. The parser takes -> for a lambda.
+func (e expr) jsonPath() string {
+	name, arguments := e.function(), e.arguments()
+	switch {
+	case e.class() == "LAMBDA":
+		return expr(objectAt(e, "expr")).literal().text()
+	case len(arguments) == 2 && (strings.HasPrefix(name, "->") || strings.HasPrefix(name, "json_")):
+		return arguments[1].value().literal().text()
+	}
+	return ""
 }
 
 // starChanges reports whether the EXCLUDE, REPLACE or RENAME of a * names a column.

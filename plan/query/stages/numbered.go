@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/query"
@@ -72,16 +73,14 @@ func readsColumn(steps []*step, input, column string) bool {
 // tasks know the columns of an input only by their own names.
 func (j *Queries) checkCase(s *step) error {
 	steps := append(slices.Clone(j.steps), s) // an earlier one can pass a column on
-	for _, n := range j.numberedOf() {
-		spells := func(name string) bool {
-			return slices.ContainsFunc(s.division.Spelled, func(path []string) bool { return j.spells(path, name, n) })
-		}
+	all := j.numberedOf()
+	for _, n := range all {
+		misleads := slices.ContainsFunc(s.division.Spelled, func(path []string) bool { return j.misleads(path, n) })
 		switch reads := func(column string) bool { return readsColumn(steps, n.input, column) }; {
-		case n.column == "" && (reads(n.inSQL) || (reads(n.first) && spells(n.own))):
-			renames := "*, " + n.first + " as NAME, " + n.own + " as OTHER"
+		case n.column == "" && (reads(n.inSQL) || (reads(n.first) && misleads)):
 			return model.Failf(model.ReasonUser, "input %s has the columns %q and %q, which SQL cannot tell apart: first rename "+
-				"them, as with `sluice repartition INPUT --out DIR --select %s`", n.input, n.first, n.own, layout.Quote(renames))
-		case n.column != "" && reads(n.column) && (spells(n.own) || spells(n.swapped())):
+				"them, as with `sluice repartition INPUT --out DIR --select %s`", n.input, n.first, n.own, renamesOf(n.input, all))
+		case n.column != "" && reads(n.column) && misleads:
 			return model.Failf(model.ReasonUser, "column %q of %s has the fields %q and %q, which SQL cannot tell apart: "+
 				"write %s for the first, and %s for the second", n.column, n.input, n.first, n.own, n.first, n.inSQL)
 		}
@@ -89,17 +88,34 @@ func (j *Queries) checkCase(s *step) error {
 	return nil
 }
 
+// renamesOf returns the value of the option select that renames all such columns of an input. JSON needs new names for
+// both.
+func renamesOf(input string, all []numbered) string {
+	terms := []string{"*"}
+	for _, n := range all {
+		if n.input == input && n.column == "" {
+			terms = append(lists.AppendNew(terms, n.first+" as "+n.first+"_0"), n.own+" as "+n.inSQL)
+		}
+	}
+	return layout.Quote(strings.Join(terms, ", "))
+}
+
 // swapped returns the numbered name for a file that has the two fields in the other order.
 func (n numbered) swapped() string { return n.first + strings.TrimPrefix(n.inSQL, n.own) }
 
-// spells reports whether an element of query.Division.Spelled has a name in a place where it can mean n.
-func (j *Queries) spells(path []string, name string, n numbered) bool {
+// misleads reports whether an element of query.Division.Spelled can mean one of the two, and gets the other.
+func (j *Queries) misleads(path []string, n numbered) bool {
 	root := j.inputs[n.input].Schema.Columns.Root()
+	for name := range j.inputs {
+		if name != n.input && len(path) > 1 && strings.EqualFold(name, path[0]) && root.FieldIndexByName(path[0]) < 0 {
+			return false
+		}
+	}
 	for i, part := range path {
 		column := root.FieldIndexByName(path[max(i-1, 0)])
 		isField := i > 0 && (path[i-1] == "" || (column >= 0 && root.Field(column).Type() == schema.Group))
 		switch {
-		case part != name:
+		case part == n.first || (!strings.EqualFold(part, n.own) && part != n.swapped()):
 		case n.isLeaf && i < len(path)-1: // such as the name of a table
 		case n.column == "" && isField:
 		case n.column != "" && i == 0 && column >= 0: // a column with the same name
@@ -110,31 +126,41 @@ func (j *Queries) spells(path []string, name string, n numbered) bool {
 	return false
 }
 
-// checkNumberedFields notes the numbered fields that the result has. It refuses them if the output, which ignores
-// case too, would store the values of the first field under the name of the second.
+// checkNumberedFields notes the numbered fields that the result has. It refuses them if the output already stores the
+// second field under its own name.
 func (j *Queries) checkNumberedFields(last *step) error {
 	for _, n := range j.numberedOf() {
 		hasField := func(c query.Column) bool { return c.Name == n.inSQL || strings.Contains(c.Type, n.inSQL) }
 		if n.column == "" || !readsColumn(j.steps, n.input, n.column) || !slices.ContainsFunc(last.division.Result, hasField) {
 			continue
 		}
-		if n.isSwappedIn(j.Result.Schema.Columns.Root()) {
+		switch g := n.storedIn(j.Result.Schema.Columns.Root()); {
+		case g == nil:
+			j.note(model.CodeColumnName.Notef("column %q of %s has the fields %q and %q, which SQL cannot tell apart, so the "+
+				"second one is called %s", n.column, n.input, n.first, n.own, n.inSQL))
+		case g.FieldIndexByName(n.first) >= 0:
+			return model.Failf(model.ReasonUser, "the output has the fields %q and %q, and a query would write the second as "+
+				"%s: load these rows without a query, or choose another --out", n.first, n.own, n.inSQL)
+		default:
 			return model.Failf(model.ReasonUser, "column %q of %s has the field %q before %q, so the values of the first would "+
 				"go into the field %q of the output: name the fields in the query, with %s as %s, and %s as %s",
 				n.column, n.input, n.first, n.own, n.own, n.inSQL, n.own, n.first, n.swapped())
 		}
-		j.note(model.CodeColumnName.Notef("column %q of %s has the fields %q and %q, which SQL cannot tell apart, so the "+
-			"second one is called %s", n.column, n.input, n.first, n.own, n.inSQL))
 	}
 	return nil
 }
 
-// isSwappedIn reports whether a group of the output, at any depth, gets the two fields and spells the first as the second.
-func (n numbered) isSwappedIn(g *schema.GroupNode) bool {
+// storedIn returns the group of the output, at any depth, that has n under both of its names; nil if there is none.
+func (n numbered) storedIn(g *schema.GroupNode) *schema.GroupNode {
+	if parquet.FieldIndex(g, n.inSQL) >= 0 && g.FieldIndexByName(n.own) >= 0 {
+		return g
+	}
 	for i := range g.NumFields() {
-		if inner, ok := g.Field(i).(*schema.GroupNode); ok && n.isSwappedIn(inner) {
-			return true
+		if inner, ok := g.Field(i).(*schema.GroupNode); ok {
+			if found := n.storedIn(inner); found != nil {
+				return found
+			}
 		}
 	}
-	return parquet.FieldIndex(g, n.inSQL) >= 0 && g.FieldIndexByName(n.own) >= 0 && g.FieldIndexByName(n.first) < 0
+	return nil
 }
