@@ -75,6 +75,14 @@ func DescribedBy(ctx context.Context, fsys vfs.FS, input string) (_ publish.Mark
 // Rules returns the model.TimeParts in the description of the dataset at a path. A description that cannot be read has
 // none, so that no column is taken for a computed one.
 func Rules(ctx context.Context, fsys vfs.FS, path string) []string {
+	if d := DescriptionOf(ctx, fsys, path); d != nil {
+		return d.Derived
+	}
+	return nil
+}
+
+// DescriptionOf returns the description of the dataset at a path; nil if there is none, or if it cannot be read.
+func DescriptionOf(ctx context.Context, fsys vfs.FS, path string) *description.Description {
 	markers, described := DescribedBy(ctx, fsys, path)
 	if !described {
 		return nil
@@ -87,5 +95,5 @@ func Rules(ctx context.Context, fsys vfs.FS, path string) []string {
 	if err != nil {
 		return nil
 	}
-	return d.Derived
+	return d
 }

@@ -175,6 +175,9 @@ func (v *surveyor) readFooters(ctx context.Context) (r *reading, err error) {
 	if err == nil && v.pruning != nil {
 		r.in, err = v.pruning.complete(r.in, r.Job.Renames())
 	}
+	if err == nil {
+		err = r.checkHeader(ctx)
+	}
 	if err == nil && v.hasTerms() {
 		r.Job, err = v.confirmTerms(r)
 	}
