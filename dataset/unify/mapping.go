@@ -159,7 +159,8 @@ func (l *leaf) takeDirectory(relPath string) error {
 	}
 	var err error
 	if l.constant, err = hive.Parse(l.column, text); err != nil {
-		return err
+		return fmt.Errorf("%s: %w; date patterns and units do not apply to the names of directories: give the column "+
+			"another type, or convert it in a query", relPath, err)
 	}
 	l.def = uint8(l.column.MaxDefinitionLevel())
 	return nil
