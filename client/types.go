@@ -982,6 +982,9 @@ const (
 //		// Unstored are the sorted names, in lower case, of the columns that the option select has kept out of a table, if a
 //		// header or a schema has shown them. They are not new in later files.
 //		Unstored []string
+//		// Distinct are the sorted columns that differ only in case from another one in the same file, if a job had the option
+//		// select. In a later file, one of them does not stand for the other.
+//		Distinct []string
 //		// AddsColumns states that a job with a read list had the option merge_schema. Later ones need not repeat it.
 //		AddsColumns bool
 //		// NullIfEmpty are the sorted partition columns for which a job had nullif. Later ones need not repeat it.

@@ -25,6 +25,7 @@ func MergeForms(base, own, other model.Forms) (merged model.Forms, ok bool) {
 		AddsColumns: own.AddsColumns || other.AddsColumns,
 		Marks:       slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.Marks, other.Marks)))),
 		Unstored:    slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.Unstored, other.Unstored)))),
+		Distinct:    slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.Distinct, other.Distinct)))),
 		NullIfEmpty: slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.NullIfEmpty, other.NullIfEmpty)))),
 	}
 	merged.Computations = pick(&ok, base.Computations, own.Computations, other.Computations)

@@ -94,6 +94,20 @@ func SameButCase(g *schema.GroupNode, prefix string) (a, b string, found bool) {
 	return "", "", false
 }
 
+// Distinct returns the columns of a schema whose names differ from that of another one in case only.
+func Distinct(sc *schema.Schema) (names []string) {
+	root, count := sc.Root(), map[string]int{}
+	for i := range root.NumFields() {
+		count[strings.ToLower(root.Field(i).Name())]++
+	}
+	for i := range root.NumFields() {
+		if name := root.Field(i).Name(); count[strings.ToLower(name)] > 1 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Respelled returns a schema whose columns and fields have the spellings of their twins in another one. Its leaves stay.
 func Respelled(sc, like *schema.Schema) (*schema.Schema, error) {
 	fields, changed, err := respelled(sc.Root(), like.Root(), false)

@@ -45,7 +45,7 @@ func (r *recordReader) knownNames(given *schema.Schema) (known record.KnownNames
 	}
 	if d := r.Dataset; d != nil && d.Schema != nil {
 		known.Stored = append(known.Stored, siblingsIn(d.Schema.Root(), "")...)
-		known.Stored = append(known.Stored, record.Siblings{Names: d.DirectoryNames()})
+		known.Stored = append(known.Stored, record.Siblings{Names: d.DirectoryNames()}, record.Siblings{Names: d.Distinct()})
 		if unstored := d.Description.Unstored; unstored != nil {
 			known.Stored = append(known.Stored, siblingsIn(unstored.Root(), "")...)
 		}

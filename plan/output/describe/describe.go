@@ -178,6 +178,7 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 		after.Forms = d.again.Apply(after.Forms)
 	}
 	after.Forms.AddsColumns = before.Forms.AddsColumns || (d.job.HasReadList() && d.job.AddsColumns())
+	after.Forms.Distinct = schemas.DistinctAfter(d.job, d.schema.Input, before.Forms)
 	after.Forms.NullIfEmpty = d.nullIfAfter(before.Forms)
 	valued, err := d.valuedPaths(hasRows)
 	if err != nil {

@@ -144,7 +144,7 @@ func (f *Feed) setDataset() (err error) {
 			others = append(others, n)
 		}
 	}
-	d := &description.Description{Format: model.FormatParquet}
+	d := &description.Description{Format: model.FormatParquet, Forms: model.Forms{Distinct: unify.Distinct(f.columns)}}
 	if d.Schema, err = contract.SchemaOf(read); err != nil {
 		return err
 	}

@@ -52,6 +52,16 @@ func (d *DataSet) Knows(name string) bool {
 	return n != nil || d.Column(name) != nil
 }
 
+// Distinct returns the columns that an earlier file has had next to another spelling. d may be nil. The unstored columns
+// do not show them, since they include each spelling that any file has had.
+func (d *DataSet) Distinct() []string {
+	if d == nil || d.Schema == nil {
+		return nil
+	}
+	stored := unify.Distinct(d.Schema)
+	return append(stored, lists.Without(d.Description.Forms.Distinct, stored)...)
+}
+
 // HasSeenMark reports whether the input of an earlier job had a column that marks deletes.
 func (d *DataSet) HasSeenMark(name string) bool {
 	return d.Knows(name) || slices.Contains(d.Description.Forms.Marks, strings.ToLower(name))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 )
@@ -37,6 +38,7 @@ func (c *Choice) forms(ctx context.Context, d *existing.DataSet) (all model.Form
 		maps.Copy(all.Declared, theirs.Declared)
 		all.Computations = model.WithComputations(all.Computations, theirs.Computations)
 		all.AddsColumns = all.AddsColumns || theirs.AddsColumns
+		all.Distinct = append(all.Distinct, lists.Without(theirs.Distinct, all.Distinct)...)
 		if readsFeed && (p.isDay || (p == above && !s.hasNames(c.parts[0].level))) {
 			all = description.WithSpellings(all, theirs)
 			all.Types = declared.Overlay(all.Types, theirs.Types)

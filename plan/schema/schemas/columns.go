@@ -147,6 +147,7 @@ func (b *builder) selectColumns() error {
 			compared = lists.AppendNew(compared, name)
 		}
 	}
+	compared = append(compared, lists.Without(b.otherSpellings(all, slices.Concat(selected, compared)), compared)...)
 	b.out.hidden = lists.Without(compared, parquet.ColumnNames(b.out.Schema))
 	if len(b.out.hidden) > 0 {
 		b.out.reading, err = unify.Select(all, slices.Concat(selected, b.out.hidden))

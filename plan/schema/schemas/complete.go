@@ -149,7 +149,12 @@ func (c *completion) takeFit(fit *Fit) error {
 		return nil
 	}
 	for _, name := range c.out.Hidden {
-		if fit.Table != nil && parquet.FieldIndex(fit.Schema.Root(), name) >= 0 {
+		i := parquet.FieldIndex(fit.Schema.Root(), name)
+		if fit.Table == nil || i < 0 {
+			continue
+		}
+		// If the input has the table's spelling as well, they are two columns.
+		if stored := fit.Schema.Root().Field(i).Name(); stored == name || c.out.reading.Root().FieldIndexByName(stored) < 0 {
 			return model.Failf(model.ReasonUser,
 				"select: the job compares column %q, which is a column of the table, but is not selected: add it to "+
 					"--select, or use `sluice query`", name)

@@ -34,7 +34,7 @@ func (b *builder) addKnown() error {
 	if !mayLack {
 		return nil
 	}
-	names := slices.Concat(b.Job.Select, b.Job.GivenTypes().Columns(), b.feedColumns())
+	names := slices.Concat(b.Job.Select, b.Job.GivenTypes().Columns(), b.feedColumns(), b.storedDistinct())
 	if b.Job.Where != "" {
 		where, err := filter.Parse(b.Job.Where)
 		if err != nil {
@@ -64,7 +64,7 @@ func (b *builder) knownColumn(name string) (n schema.Node, err error) {
 		part, ok := model.ParseTimePart(by)
 		return ok && (name == by || name == part.Directory())
 	})
-	if computed || parquet.FieldIndex(b.out.Schema.Root(), name) >= 0 || b.out.Input.InPaths(name) {
+	if computed || b.has(name) || b.out.Input.InPaths(name) {
 		return nil, nil
 	}
 	if b.Dataset != nil {

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 )
 
@@ -48,7 +51,7 @@ func (b *builder) spellAsNamed() error {
 		if i < 0 {
 			continue
 		}
-		if own := b.out.Schema.Root().Field(i).Name(); !slices.Contains(named, own) && b.isSpelling(name) {
+		if own := b.out.Schema.Root().Field(i).Name(); !slices.Contains(named, own) && b.has(name) && b.isSpelling(name) {
 			renames = lists.AppendNew(renames, model.Rename{From: own, To: name})
 		}
 	}
@@ -66,4 +69,52 @@ func (b *builder) isSpelling(name string) bool {
 	}
 	has := func(k footers.Kind) bool { return k.Schema.Root().FieldIndexByName(name) >= 0 }
 	return b.OneOfMany || slices.ContainsFunc(b.out.Input.Kinds, has)
+}
+
+// has reports whether the input has a column, also in another case, unless an earlier file has had both spellings.
+func (b *builder) has(name string) bool {
+	root := b.out.Schema.Root()
+	i := parquet.FieldIndex(root, name)
+	if i < 0 || root.Field(i).Name() == name {
+		return i >= 0
+	}
+	distinct := cmp.Or(b.Feed.Dataset(), b.Dataset).Distinct()
+	return !slices.Contains(distinct, name) || !slices.Contains(distinct, root.Field(i).Name())
+}
+
+// storedDistinct returns the columns of the dataset for which another spelling must not stand in, although the dataset
+// lacks that one.
+func (b *builder) storedDistinct() []string {
+	if b.Dataset == nil || b.Dataset.Schema == nil {
+		return nil
+	}
+	isStored := func(name string) bool { return b.Dataset.Schema.Root().FieldIndexByName(name) >= 0 }
+	return lists.Filter(lists.Without(b.Dataset.Distinct(), unify.Distinct(b.Dataset.Schema)), isStored)
+}
+
+// otherSpellings returns the columns of all that some file has in place of one that the job reads. The job must read
+// them too, or a task would take them for that one.
+func (b *builder) otherSpellings(all *schema.Schema, read []string) (names []string) {
+	distinct := unify.Distinct(all)
+	for _, name := range lists.Filter(read, func(name string) bool { return slices.Contains(distinct, name) }) {
+		for _, k := range b.out.Input.Kinds {
+			if i := parquet.FieldIndex(k.Schema.Root(), name); i >= 0 {
+				if own := k.Schema.Root().Field(i).Name(); own != name && slices.Contains(distinct, own) {
+					names = lists.AppendNew(names, own)
+				}
+			}
+		}
+	}
+	return names
+}
+
+// DistinctAfter returns model.Forms.Distinct for the output after a job.
+func DistinctAfter(job *compiled.Job, in *footers.Input, before model.Forms) []string {
+	names := slices.Clone(before.Distinct)
+	if len(job.Select) > 0 {
+		for _, k := range in.Kinds {
+			names = append(names, unify.Distinct(k.Schema)...)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }

@@ -157,12 +157,13 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	after.Marks = slices.Compact(slices.Sorted(slices.Values(marks)))
 	unstored := slices.Concat(before.Unstored, lists.Of(own.Unselected(o.Job), strings.ToLower))
 	after.Unstored = slices.Compact(slices.Sorted(slices.Values(unstored)))
+	after.Distinct = schemas.DistinctAfter(o.Job, own.Input, before)
 	after.AddsColumns = before.AddsColumns || (o.Job.HasReadList() && o.Job.AddsColumns())
 	nullIf := slices.Concat(before.NullIfEmpty, o.Job.NullIfEmpty())
 	after.NullIfEmpty = slices.Compact(slices.Sorted(slices.Values(nullIf)))
 	if own.Input.IsText() || own.Declared.Matter() || len(after.Marks) > len(before.Marks) ||
 		len(after.Unstored) > len(before.Unstored) || after.AddsColumns != before.AddsColumns ||
-		len(after.NullIfEmpty) > len(before.NullIfEmpty) || converted {
+		len(after.NullIfEmpty) > len(before.NullIfEmpty) || len(after.Distinct) > len(before.Distinct) || converted {
 		out.Properties, err = description.TableProperties(own.Declared.AddTo(after, before))
 	}
 	return fit, out, err
