@@ -82,14 +82,15 @@ func (b *builder) has(name string) bool {
 	return !slices.Contains(distinct, name) || !slices.Contains(distinct, root.Field(i).Name())
 }
 
-// storedDistinct returns the columns of the dataset for which another spelling must not stand in, although the dataset
-// lacks that one.
+// storedDistinct returns the columns of the dataset that another column of the input would be taken for, since the
+// dataset stores only one of the two.
 func (b *builder) storedDistinct() []string {
 	if b.Dataset == nil || b.Dataset.Schema == nil {
 		return nil
 	}
-	isStored := func(name string) bool { return b.Dataset.Schema.Root().FieldIndexByName(name) >= 0 }
-	return lists.Filter(lists.Without(b.Dataset.Distinct(), unify.Distinct(b.Dataset.Schema)), isStored)
+	return lists.Filter(lists.Without(b.Dataset.Distinct(), unify.Distinct(b.Dataset.Schema)), func(name string) bool {
+		return b.Dataset.Schema.Root().FieldIndexByName(name) >= 0 && parquet.FieldIndex(b.out.Schema.Root(), name) >= 0
+	})
 }
 
 // otherSpellings returns the columns of all that some file has in place of one that the job reads. The job must read
